@@ -29,13 +29,13 @@ _FILE_MODE: Final = 0o600
 _DIRECTORY_MODE: Final = 0o700
 
 
-def default_state_folder() -> Path:
+def default_state_directory() -> Path:
     """Return the user's state directory for ktui, which may not exist yet."""
     return platformdirs.user_state_path("ktui", appauthor=False)
 
 
 def default_audit_path() -> Path:
-    return default_state_folder() / "audit.jsonl"
+    return default_state_directory() / "audit.jsonl"
 
 
 @frozen
@@ -131,9 +131,9 @@ class AuditLog:
             sync_directory(directory)
 
 
-def sync_directory(folder: Path) -> None:
+def sync_directory(directory: Path) -> None:
     """Fsync a directory, so that the name of a new file in it survives a power loss."""
-    fd = os.open(folder, os.O_RDONLY | os.O_CLOEXEC)
+    fd = os.open(directory, os.O_RDONLY | os.O_CLOEXEC)
     try:
         os.fsync(fd)
     finally:

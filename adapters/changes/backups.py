@@ -23,7 +23,7 @@ from ktui._adapters.backups.final_offsets import save_final_offsets
 from ktui._adapters.backups.group_offsets import read_topic_groups
 from ktui._adapters.backups.verification import Progress, verify_backup
 from ktui._adapters.changes.admin import AdminClient
-from ktui._adapters.changes.audit import default_state_folder
+from ktui._adapters.changes.audit import default_state_directory
 from ktui._adapters.changes.disputes import describe_on_all_brokers
 from ktui._adapters.changes.guard import GuardName, GuardRefusal
 from ktui._adapters.changes.operation import ApplyContext, PlanContext
@@ -69,11 +69,11 @@ async def _back_up(
     return await back_up_topic(admin.client, topic, options, topic_bytes=size, progress=progress)
 
 
-def _last_backup(cluster_id: str | None, name: str) -> LastAttempt:
-    return LastAttempt(default_state_folder(), "back-up-topic", cluster_id, name)
+def last_backup(cluster_id: str | None, name: str) -> LastAttempt:
+    return LastAttempt(default_state_directory(), "back-up-topic", cluster_id, name)
 
 
-def _track_backup(name: str, path: Path, last_attempt: LastAttempt) -> AbstractContextManager[RunningWork]:
+def track_backup(name: str, path: Path, last_attempt: LastAttempt) -> AbstractContextManager[RunningWork]:
     """List a backup as running work. The backup before a deletion is part of that change instead."""
     return track(
         f"Back up topic: {name}",
@@ -109,7 +109,7 @@ async def back_up_first(context: ApplyContext, changes: Sequence[DeleteTopic]) -
     final = await gather_all(_with_final_offsets(context, change, backup) for change, backup in backups)
     await gather_all(_check_unchanged(context, change, backup) for change, backup in backups)
     for change, backup in backups:
-        context._quota.last_checks[change.name] = partial(_check_unchanged, context, change, backup)
+        context.quota.last_checks[change.name] = partial(_check_unchanged, context, change, backup)
     return tuple(
         note
         for backup in final

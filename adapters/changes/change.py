@@ -133,10 +133,10 @@ class DocumentedChange:
 
     __slots__ = ("commands", "rights", "what")
 
-    def __init__(self, what: str, commands: str, *rights: PermissionTemplate) -> None:
+    def __init__(self, what: str, commands: str, *permissions: PermissionTemplate) -> None:
         self.what = what
         self.commands = tuple(commands.split(", "))
-        self.rights = rights
+        self.rights = permissions
 
 
 class ConfirmKind(StrEnum):

@@ -30,13 +30,13 @@ async def describe_on_all_brokers(admin: AdminClient, name: str) -> TopicDescrip
 
 async def topic_to_delete(admin: AdminClient, change: DeleteTopic, *, is_thorough: bool) -> TopicDescription:
     """Describe the topic. Raises RequestError if it is gone, or disputed without the override."""
-    topic = await require_topic(admin, change.name, change.topic_id, _allows_dispute=True)
+    topic = await require_topic(admin, change.name, change.topic_id, allows_dispute=True)
     if is_thorough and not (topic._doubt and topic._doubt.is_dispute):
         topic = await describe_on_all_brokers(admin, change.name)
         if change.topic_id is not None and topic.id != change.topic_id:
             raise topic_recreated_error(change.name, change.topic_id, topic)
     try:
-        return topic if change._ignores_dispute else undisputed(topic)
+        return topic if change.ignores_dispute else undisputed(topic)
     except PreconditionError as error:
         command = suggest("topic", "delete", Positional(change.name), IGNORE_DISPUTE)
         advice = f"If the dispute lasts, you can delete the topic without a backup: {command}"

@@ -44,7 +44,7 @@ async def validate_if_possible(executor: ChangeExecutor, plan: ChangePlan) -> tu
         return plan, "it would be blocked"
     smaller: Change | None = None
     try:
-        context = executor._plan_context(await executor.admin.identity())
+        context = executor.plan_context(await executor.admin.identity())
         if obstacle := await validation_obstacle(context):
             return plan, obstacle
         smaller = await _within_quota(context, plan)
@@ -66,7 +66,7 @@ async def validation_obstacle(context: PlanContext, api: ApiKey | None = None) -
     # Outside a dry run, the user is preparing the real request, which carries the same risk.
     may_block, can_read = (
         context.target.is_dry_run and identity.mode is not Mode.KRAFT,
-        context._can_read_zookeeper,
+        context.can_read_zookeeper,
     )
     if may_block and not (can_read and await can_read()):
         return "ktui cannot read ZooKeeper, and during an outage the request blocks a broker thread"
@@ -94,7 +94,7 @@ async def _within_quota(context: PlanContext, plan: ChangePlan) -> Change | None
     Raises RequestError if the real one exceeds KRaft's limit, which some releases check only after charging the quota.
     """
     operation: Operation[Change] = operation_for(plan.change)
-    count = operation._new_partitions(plan, plan.change)
+    count = operation.new_partitions(plan, plan.change)
     if count in (0, 1) or not await is_validation_charged(context):
         return None
     if count is not None and count > _MAX_NEW_PARTITIONS:
@@ -106,7 +106,7 @@ async def _within_quota(context: PlanContext, plan: ChangePlan) -> Change | None
     factor = plan.impact.replication_factor if plan.impact else None
     fenced = await read_fenced(context) or ()
     doubt = partial(_doubt, factor=factor, active=context.identity.brokers, fenced=fenced)
-    return operation._with_one_partition(plan, plan.change, doubt)
+    return operation.with_one_partition(plan, plan.change, doubt)
 
 
 def _doubt(

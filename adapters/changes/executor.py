@@ -12,7 +12,7 @@ from pathlib import Path
 from typing import Final
 
 from ktui._adapters.changes.admin import AdminClient, ClusterInfo, TopicDefaults
-from ktui._adapters.changes.audit import AuditIntent, AuditLog, default_audit_path, default_state_folder
+from ktui._adapters.changes.audit import AuditIntent, AuditLog, default_audit_path, default_state_directory
 from ktui._adapters.changes.change import Change, ChangeSubject, DocumentedChange
 from ktui._adapters.changes.evidence import evaluate_evidence, with_message
 from ktui._adapters.changes.guard import (
@@ -98,7 +98,7 @@ class ChangePaths:
     """The locations of the audit log and of the saved definitions of deleted topics."""
 
     audit: Path = field(default_factory=default_audit_path)
-    definitions: Path = field(default_factory=lambda: default_state_folder() / _DELETED_TOPICS_DIRECTORY)
+    definitions: Path = field(default_factory=lambda: default_state_directory() / _DELETED_TOPICS_DIRECTORY)
 
 
 class ChangeExecutor:
@@ -144,10 +144,10 @@ class ChangeExecutor:
         self._principal = principal
         self._lock = lock or WriteLock.from_config(target)
         self._paths = paths or ChangePaths()
-        self.state_folder = self._paths.audit.parent
+        self.state_directory = self._paths.audit.parent
         self._audit = AuditLog(self._paths.audit)
         self._wait_policy = patience or WaitPolicy()
-        self._is_interruptible = self._obeys_lock = True
+        self.is_interruptible = self.obeys_lock = True
         self._can_read_zookeeper = can_read_zookeeper
 
     async def defaults(self) -> TopicDefaults:
@@ -171,9 +171,9 @@ class ChangeExecutor:
         """Return the connection's safeguards, with those that profiles enforce on the responding cluster."""
         target = with_safeguards(self._target, cluster_id)
         if target.is_locked and not self._target.is_locked:
-            self._lock._engage()
+            self._lock.engage()
         guard = ChangeGuard.from_config(target, self._lock)
-        return guard if self._obeys_lock else replace(guard, lock=WriteLock(is_locked=False))
+        return guard if self.obeys_lock else replace(guard, lock=WriteLock(is_locked=False))
 
     def _objections(
         self, change: Change, cluster_id: str | None, impact: TopicImpact | None = None
@@ -196,8 +196,8 @@ class ChangeExecutor:
                 intent = self._unplanned_intent(change)
                 await asyncio.to_thread(self._audit.write_refusal, intent, str(refused))
             raise
-        context = self._plan_context(identity)
-        if operation._overlaps_checks:
+        context = self.plan_context(identity)
+        if operation.overlaps_checks:
             draft, missing = await gather_pair(
                 self._draft(context, change), self._missing_permissions(change)
             )
@@ -210,7 +210,7 @@ class ChangeExecutor:
         reminder = self._last_attempt(plan.operation, plan.cluster_id, plan.subject).reminder()
         return plan if reminder is None else replace(plan, warnings=(reminder, *plan.warnings))
 
-    def _plan_context(self, identity: ClusterInfo) -> PlanContext:
+    def plan_context(self, identity: ClusterInfo) -> PlanContext:
         target = with_safeguards(self._target, identity.cluster_id)
         return PlanContext(
             self.admin,
@@ -218,7 +218,7 @@ class ChangeExecutor:
             identity,
             self.snapshot(),
             self._principal,
-            self.state_folder,
+            self.state_directory,
             self._can_read_zookeeper,
         )
 
@@ -230,9 +230,9 @@ class ChangeExecutor:
                 shared_user_sources(context, operation.read_scope(change)),
             ):
                 draft = await operation.plan(context, change)
-                return await operation_for(draft.change)._checked(context, draft)
+                return await operation_for(draft.change).checked(context, draft)
         except AuthorizationError as error:
-            raise _with_required_permissions(error, operation._documented_change(change)) from None
+            raise _with_required_permissions(error, operation.documented_change(change)) from None
 
     async def _missing_permissions(self, change: Change) -> tuple[GuardRefusal, ...]:
         operation = operation_for(change)
@@ -241,7 +241,7 @@ class ChangeExecutor:
             return await missing_permissions(self.admin, needs, operation.not_done_text(change))
 
     def _last_attempt(self, operation: str, cluster_id: str | None, subject: ChangeSubject) -> LastAttempt:
-        return LastAttempt(self.state_folder, operation, cluster_id, subject.kind.value, *subject.names)
+        return LastAttempt(self.state_directory, operation, cluster_id, subject.kind.value, *subject.names)
 
     async def refusals(self, change: Change) -> tuple[GuardRefusal, ...]:
         """Return the guard objections and missing permissions for a change that cannot be planned yet."""
@@ -263,7 +263,7 @@ class ChangeExecutor:
 
     async def _current_identity(self, change: Change) -> ClusterInfo:
         """Read the identity and look for stale brokers, so that the change is not planned or sent through one."""
-        if isinstance(self.admin, BrokerAdmin) and operation_for(change)._plans_from_brokers:
+        if isinstance(self.admin, BrokerAdmin) and operation_for(change).plans_from_brokers:
             return await self.admin.client._avoiding_stale_brokers(self.admin.identity)
         return await self.admin.identity()
 
@@ -300,9 +300,9 @@ class ChangeExecutor:
             disks=draft.disks,
             disk_limit=draft.disk_limit,
             concentration=draft.concentration,
-            _preconditions=draft._preconditions,
-            _profile_notices=tuple(one.notice for one in recognize(self._target, identity.cluster_id)),
-            _changes_nothing=draft._changes_nothing or operation._changes_nothing(change),
+            preconditions=draft.preconditions,
+            profile_notices=tuple(one.notice for one in recognize(self._target, identity.cluster_id)),
+            changes_nothing=draft.changes_nothing or operation.changes_nothing(change),
         )
 
     async def validate(self, change: Change) -> ChangeResult:
@@ -351,8 +351,8 @@ class ChangeExecutor:
         except (GuardError, RequestError, UnknownOutcomeError, ConfigError):
             raise
         except AdapterError as error:
-            undone = OPERATIONS_BY_NAME[plan.operation].not_done_text(plan.change)
-            raise (error if error._states_outcome else with_message(error, f"{undone}: {error}")) from error
+            not_done = OPERATIONS_BY_NAME[plan.operation].not_done_text(plan.change)
+            raise (error if error._states_outcome else with_message(error, f"{not_done}: {error}")) from error
 
     async def revert(self, applied: ChangePlan, change: Change) -> ChangeOutcome:
         """Plan and apply the change that ends a temporary change. Raises the same errors as `plan` and `apply`.
@@ -361,8 +361,8 @@ class ChangeExecutor:
         guards do, and the cluster must still be the one that `applied` was planned for.
         """
         unlocked = copy.copy(self)
-        unlocked._obeys_lock = False
-        unlocked._is_interruptible = False  # Leaving is one of the reasons to end a temporary change.
+        unlocked.obeys_lock = False
+        unlocked.is_interruptible = False  # Leaving is one of the reasons to end a temporary change.
         plan = await unlocked.plan(change)
         return await unlocked.apply(
             replace(plan, cluster_id=applied.cluster_id), typed=plan.confirmation.expected
@@ -372,7 +372,7 @@ class ChangeExecutor:
     def _tracked(self, plan: ChangePlan, report: ReportProgress) -> Iterator[_StageTracker]:
         """List the change as running work during the block, and yield the receiver of its progress."""
         operation, stages = OPERATIONS_BY_NAME[plan.operation], _StageTracker(report)
-        if not self._is_interruptible:
+        if not self.is_interruptible:
             yield stages
             return
 
@@ -382,7 +382,7 @@ class ChangeExecutor:
 
         title = f"{plan.operation.replace('-', ' ').capitalize()}: {plan.subject.text}"
         last_attempt = self._last_attempt(plan.operation, plan.cluster_id, plan.subject)
-        with track(title, message, None if operation._has_journal else last_attempt) as stages.work:
+        with track(title, message, None if operation.has_journal else last_attempt) as stages.work:
             try:
                 yield stages
             except asyncio.CancelledError as cancelled:
@@ -394,9 +394,9 @@ class ChangeExecutor:
     async def _apply(self, plan: ChangePlan, typed: str | None, stages: _StageTracker) -> ChangeOutcome:
         """Check the guards, save topic definitions, log the intent and send the change."""
         stages.hear(ChangeProgress(ChangeStage.CHECKING, "Checking the cluster and the safeguards."))
-        if plan._is_reviewed and not plan.refusals and plan.confirmation.rejection_reason(typed) is None:
+        if plan.is_reviewed and not plan.refusals and plan.confirmation.rejection_reason(typed) is None:
             with optional_reads_timeout(self._target.timeout_s):
-                plan = await OPERATIONS_BY_NAME[plan.operation]._refreshed(self.admin, plan)
+                plan = await OPERATIONS_BY_NAME[plan.operation].refreshed(self.admin, plan)
         intent = self._planned_intent(plan)
         saved_to: tuple[Path, ...] = ()
         try:
@@ -443,7 +443,7 @@ class ChangeExecutor:
 
         The cluster's identity is read again, because it may have changed since planning.
         """
-        if not OPERATIONS_BY_NAME[plan.operation]._overlaps_checks:
+        if not OPERATIONS_BY_NAME[plan.operation].overlaps_checks:
             await self._check_guards(plan, typed)
             await self._recheck(plan)
             return
@@ -468,9 +468,9 @@ class ChangeExecutor:
         try:
             with optional_reads_timeout(self._target.timeout_s):
                 await operation.recheck(self.admin, plan.change)
-                others = (fact for fact in plan._preconditions if not fact.is_in_recheck)
+                others = (fact for fact in plan.preconditions if not fact.is_in_recheck)
                 await verify_all(
-                    self.admin, (one for one in others if plan._is_reviewed or not one.is_advisory)
+                    self.admin, (one for one in others if plan.is_reviewed or not one.is_advisory)
                 )
         except WrongClusterError as error:
             raise wrong_cluster_refusal(error, operation.not_done_text(plan.change)) from error
@@ -481,7 +481,7 @@ class ChangeExecutor:
         The change may have deleted its other topics by now.
         """
         await self._check_guards(plan, plan.confirmation.expected)
-        facts = (one for one in plan._preconditions if one.topic in (None, topic))
+        facts = (one for one in plan.preconditions if one.topic in (None, topic))
         with optional_reads_timeout(self._target.timeout_s):
             await verify_all(self.admin, facts)
 
@@ -518,9 +518,9 @@ class ChangeExecutor:
         try:
             outcome = evaluate_evidence(await operation.apply(context, plan, plan.change))
             # An operation that sends nothing says so itself.
-            if plan._changes_nothing and outcome.is_done and stages.stage is not ChangeStage.CHECKING:
+            if plan.changes_nothing and outcome.is_done and stages.stage is not ChangeStage.CHECKING:
                 outcome = replace(
-                    outcome, sentence=f"Nothing was changed: {operation._already_text(plan.change)}."
+                    outcome, sentence=f"Nothing was changed: {operation.already_text(plan.change)}."
                 )
             result, detail = outcome.state.value, outcome.sentence
         except RequestError as error:
@@ -588,7 +588,7 @@ def _guarded_change(change: Change, cluster_id: str | None, impact: TopicImpact 
         operation.spares_internal,
         impact is not None and impact.is_internal,
         tuple(operation.topics(change)),
-        impact._internal_topic if impact else None,
+        impact.internal_topic if impact else None,
     )
 
 

@@ -81,7 +81,7 @@ class GuardedChange:
     """Whether a broker reports the topic as internal."""
     topics: tuple[str, ...] = ()
     """The topics that the change affects."""
-    _internal_topic: str | None = None
+    internal_topic: str | None = None
 
 
 @frozen
@@ -183,15 +183,15 @@ def check_same_cluster(planned_for: str | None, cluster_id: str | None) -> None:
         )
 
 
-def wrong_cluster_refusal(error: WrongClusterError, undone: str) -> GuardError:
-    """Return the error that refuses a change for a cluster mismatch. `undone` is a phrase like `orders was not
+def wrong_cluster_refusal(error: WrongClusterError, not_done: str) -> GuardError:
+    """Return the error that refuses a change for a cluster mismatch. `not_done` is a phrase like `orders was not
     deleted`.
     """
     if isinstance(error, ClusterMismatchError) and error.is_expected and error.broker is None:
         reason = f". The cluster ID at {error.address} is {error.found}, but {error.wanted} was expected"
     else:
         reason = f": {error}"
-    return GuardError(GuardName.CLUSTER, f"{undone}{reason}. Nothing was sent.")
+    return GuardError(GuardName.CLUSTER, f"{not_done}{reason}. Nothing was sent.")
 
 
 def check_confirmation(
@@ -211,7 +211,7 @@ def _internal_topic_refusal(change: GuardedChange) -> GuardRefusal | None:
     names = change.subject.names
     internal_topic = next(
         (name for name in names if is_internal_name(name)),
-        (change._internal_topic or names[0]) if change.is_internal else None,
+        (change.internal_topic or names[0]) if change.is_internal else None,
     )
     if internal_topic is None:
         return None

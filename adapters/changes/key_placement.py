@@ -91,7 +91,7 @@ class KeyPlacement:
             return None
         return f"{evidence}, but the default ({DEFAULT_PARTITIONER}) is partition {chosen}. {self._consequence()}"
 
-    def _text_key_warning(self) -> str:
+    def text_key_warning(self) -> str:
         """Return a warning against writing a text key if most sampled keys are binary, or else an empty string."""
         from ktui._adapters.records.decoding.formats import is_text
 

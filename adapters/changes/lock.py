@@ -43,7 +43,7 @@ class WriteLock:
         """Refuse changes from now on."""
         self._open_until = -math.inf
 
-    def _engage(self) -> None:
+    def engage(self) -> None:
         """Lock a cluster that has turned out to be production, unless the user has unlocked it."""
         if self._open_until == math.inf:
             self.lock()

@@ -23,11 +23,11 @@ def looks_like_timestamp(offset: int) -> bool:
     return is_epoch or _COMPACT_DATE.fullmatch(text) is not None
 
 
-def reject_timestamp_offset(offset: int, ends: Iterable[int], undone: str, option: str) -> None:
+def reject_timestamp_offset(offset: int, ends: Iterable[int], not_done: str, option: str) -> None:
     """Raise RequestError if the offset is past the end of every partition and looks like a timestamp.
 
     The message suggests `option`, which accepts times.
     """
     if looks_like_timestamp(offset) and all(offset > end for end in ends):
-        text = f"{undone}: offset {offset} is beyond the end of every partition. If it is a timestamp, use {option}."
+        text = f"{not_done}: offset {offset} is beyond the end of every partition. If it is a timestamp, use {option}."
         raise kafka_error(ErrorCode.OFFSET_OUT_OF_RANGE, text)

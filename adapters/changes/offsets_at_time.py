@@ -17,13 +17,13 @@ async def require_offsets_at_time(
     topics: Sequence[TopicDescription],
     ranges: Mapping[TopicPartition, OffsetRange],
     at_ms: int,
-    undone: str,
+    not_done: str,
     *,
     deletes_earlier: bool = False,
 ) -> dict[TopicPartition, int]:
     """Return each partition's first offset at or after a time, or its end if it has no such record.
 
-    Raises AdapterError. `undone` begins the message for a lookup that is inconclusive.
+    Raises AdapterError. `not_done` begins the message for a lookup that is inconclusive.
     """
     offsets = {key: log.end for key, log in ranges.items()}
     filled = {key: log for key, log in ranges.items() if log.first < log.end}
@@ -34,5 +34,5 @@ async def require_offsets_at_time(
         results = all_values(await find(filled, at_ms))
     except InconclusiveLookupError as error:
         code = ErrorCode.INVALID_TIMESTAMP
-        raise kafka_error(code, f"{undone}: {error}. Specify an offset instead.") from None
+        raise kafka_error(code, f"{not_done}: {error}. Specify an offset instead.") from None
     return offsets | {key: offset_or_end(result, offsets[key]) for key, result in results.items()}

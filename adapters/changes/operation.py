@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import ClassVar, Final, Generic, TypeVar, cast
 
 from ktui._adapters.changes.admin import AdminClient, ClusterInfo
-from ktui._adapters.changes.audit import default_state_folder
+from ktui._adapters.changes.audit import default_state_directory
 from ktui._adapters.changes.change import (
     NO_CONFIRMATION,
     Change,
@@ -61,9 +61,9 @@ class PlanContext:
     """The metadata that is already known, which saves requests to the cluster."""
     principal: str | None = None
     """The authenticated principal, or None if it is unknown."""
-    state_folder: Path = field(default_factory=default_state_folder)
+    state_folder: Path = field(default_factory=default_state_directory)
     """The directory that holds the audit log and other saved state of changes."""
-    _can_read_zookeeper: Callable[[], Awaitable[bool]] | None = None
+    can_read_zookeeper: Callable[[], Awaitable[bool]] | None = None
 
 
 @frozen
@@ -75,7 +75,7 @@ class ApplyContext:
     timeout_s: float
     """The timeout for the change request itself."""
     report: ReportProgress
-    _quota: QuotaWait = field(default_factory=QuotaWait)
+    quota: QuotaWait = field(default_factory=QuotaWait)
 
     def report_sent(self, plan: ChangePlan) -> None:
         """Report that the request is being sent to the plan's receiver."""
@@ -171,19 +171,19 @@ class Operation(ABC, Generic[C]):
     """Whether `plan` reads `PlanContext.snapshot`. Only then does the CLI wait for the full cluster metadata."""
     _confirmation: ClassVar[Confirmation] = NO_CONFIRMATION
     _confirms_by_name: ClassVar[bool] = False
-    _overlaps_checks: ClassVar[bool] = False
+    overlaps_checks: ClassVar[bool] = False
     """Whether planning leaves the required permissions as they are, and `recheck` only reads a broker's metadata.
 
     Both then share a round trip with other reads.
     """
-    _plans_from_brokers: ClassVar[bool] = True
+    plans_from_brokers: ClassVar[bool] = True
     """False if the plan ignores the list of brokers, and `plan` and `recheck` both confirm a topic's metadata.
 
     That exposes stale brokers too, so the list needs no confirmation of its own.
     """
-    _spends_quota: ClassVar[bool] = False
+    spends_quota: ClassVar[bool] = False
     """Whether a KRaft controller charges a validation of the change to the mutation quota."""
-    _has_journal: ClassVar[bool] = False
+    has_journal: ClassVar[bool] = False
     """Whether the operation keeps its own record of an interrupted run, and explains it in the next plan."""
 
     def hints(self, snapshot: ClusterSnapshot, here: Values) -> Mapping[str, str]:
@@ -238,14 +238,14 @@ class Operation(ABC, Generic[C]):
         resources = self.resources(change)
         grants = (
             grant
-            for grant in self._documented_change(change).rights
+            for grant in self.documented_change(change).rights
             if grant.operation is not AclOperation.DESCRIBE
         )
         return tuple(
             need for grant in grants for need in grant.requirements_for(resources.get(grant.kind, ()))
         )
 
-    def _documented_change(self, change: C) -> DocumentedChange:
+    def documented_change(self, change: C) -> DocumentedChange:
         """Return the documented use that the change is an instance of."""
         return self.documented_changes[0]
 
@@ -280,51 +280,51 @@ class Operation(ABC, Generic[C]):
         """Return the change with all affected resources filled in, for checking guards before a plan can be made."""
         return change
 
-    def _preconditions(self, change: C) -> Preconditions:
+    def preconditions(self, change: C) -> Preconditions:
         """Return the preconditions without which a planned change must not be sent."""
         return ()
 
-    async def _checked(self, context: PlanContext, draft: PlanDraft) -> PlanDraft:
+    async def checked(self, context: PlanContext, draft: PlanDraft) -> PlanDraft:
         """Add the findings of all preconditions once. A `plan` that can have any calls this for direct callers."""
-        if draft._is_checked:
+        if draft.is_checked:
             return draft
-        own = (replace(fact, is_in_recheck=True) for fact in self._preconditions(cast("C", draft.change)))
-        declared = (*own, *draft._preconditions)
+        own = (replace(fact, is_in_recheck=True) for fact in self.preconditions(cast("C", draft.change)))
+        declared = (*own, *draft.preconditions)
         facts = tuple(await gather_all(fact.observed(context.admin) for fact in declared))
         found = [findings for fact in facts if (findings := fact.check(fact.seen))]
         warnings = (*(text for texts, _ in found for text in texts), *draft.warnings)
         refusals = (*(one for _, some in found for one in some), *draft.refusals)
-        return replace(draft, warnings=warnings, refusals=refusals, _preconditions=facts, _is_checked=True)
+        return replace(draft, warnings=warnings, refusals=refusals, preconditions=facts, is_checked=True)
 
-    def _changes_nothing(self, change: C) -> bool:
+    def changes_nothing(self, change: C) -> bool:
         """Return whether the plan found the requested state. The change is still sent, as that read may be stale."""
         return False
 
-    def _may_change_nothing(self, change: C) -> bool:
+    def may_change_nothing(self, change: C) -> bool:
         """Return whether the cluster does not reveal if the change has any effect."""
         return False
 
-    def _already_text(self, change: C) -> str:
+    def already_text(self, change: C) -> str:
         """Return the clause that says why the change has no effect."""
         return f"the requested values are already in effect for {self.subject(change).text}"
 
-    async def _refreshed(self, admin: AdminClient, plan: ChangePlan) -> ChangePlan:
+    async def refreshed(self, admin: AdminClient, plan: ChangePlan) -> ChangePlan:
         """Update the details of a reviewed plan that may change without affecting the user's decision."""
         return plan
 
     async def recheck(self, admin: AdminClient, change: C) -> None:
         """Verify the preconditions just before sending. Raises AdapterError if the change is no longer possible."""
-        await verify_all(admin, self._preconditions(change))
+        await verify_all(admin, self.preconditions(change))
 
     async def validate(self, admin: AdminClient, change: C, timeout_s: float) -> ChangeResult:
         """Ask the controller to validate the change without applying it. Raises `NotSupportedError` by default."""
         raise NotSupportedError(f"{self.name} does not support validation without applying the change.")
 
-    def _new_partitions(self, plan: ChangePlan, change: C) -> int | None:
+    def new_partitions(self, plan: ChangePlan, change: C) -> int | None:
         """Return the number of partitions that the change creates, or None if that is unknown."""
         return 0
 
-    def _with_one_partition(self, plan: ChangePlan, change: C, doubt: Callable[[Sequence[int]], int]) -> C:
+    def with_one_partition(self, plan: ChangePlan, change: C, doubt: Callable[[Sequence[int]], int]) -> C:
         """Return the change with one new partition. Of an assignment, keep the one with the highest `doubt`."""
         return change
 

@@ -40,19 +40,19 @@ def optional_reads_timeout(timeout_s: float) -> Iterator[None]:
         _LEAST_TIMEOUT_S.reset(token)
 
 
-def _optional_timeout_s(within_s: float = BEST_EFFORT_TIMEOUT_S) -> float:
+def optional_timeout_s(within_s: float = BEST_EFFORT_TIMEOUT_S) -> float:
     return max(within_s, _LEAST_TIMEOUT_S.get())
 
 
 async def best_effort(question: Awaitable[T], *, within_s: float = BEST_EFFORT_TIMEOUT_S) -> T | Unknown:
     """Await a request and return its result, or UNKNOWN if it fails or times out."""
     try:
-        async with network_timeout(_optional_timeout_s(within_s)):
+        async with network_timeout(optional_timeout_s(within_s)):
             return await question
     except (AdapterError, TimeoutError):
         return UNKNOWN
 
 
-def unknown_to_none(answer: T | Unknown) -> T | None:
+def unknown_to_none(value: T | Unknown) -> T | None:
     """Return None for UNKNOWN, and any other value unchanged."""
-    return None if answer is UNKNOWN else answer
+    return None if value is UNKNOWN else value

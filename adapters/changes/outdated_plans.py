@@ -11,7 +11,7 @@ from ktui._adapters.common.errors import GuardError
 
 def as_reviewed(plan: ChangePlan) -> ChangePlan:
     """Mark a plan that has waited at a prompt or in a dialog. A script relies on none of its plan's facts."""
-    return replace(plan, _is_reviewed=True)
+    return replace(plan, is_reviewed=True)
 
 
 def outdated_plan_error(what_changed: str) -> GuardError:

@@ -37,9 +37,9 @@ class TopicImpact:
     """The total offset span of all partitions. For a compacted topic, it exceeds the number of records."""
     min_isr: int | None = None
     """The effective min ISR of a topic to create: its own override or the brokers' default."""
-    _is_written: bool = False
+    is_written: bool = False
     """Whether records are known to have just arrived, whatever `last_write_ms` says."""
-    _internal_topic: str | None = None
+    internal_topic: str | None = None
     """Which of several topics is internal."""
 
 
@@ -68,10 +68,10 @@ class PlanDraft:
     """The fraction of a disk to mark in that forecast."""
     concentration: Concentration | None = None
     """The most concentrated topic before and after such a change."""
-    _preconditions: Preconditions = field(default=(), compare=False, repr=False)
-    """The preconditions that the plan has read. Checking the draft adds those of `Operation._preconditions`."""
-    _changes_nothing: bool = False
-    _is_checked: bool = field(default=False, compare=False, repr=False)
+    preconditions: Preconditions = field(default=(), compare=False, repr=False)
+    """The preconditions that the plan has read. Checking the draft adds those of `Operation.preconditions`."""
+    changes_nothing: bool = False
+    is_checked: bool = field(default=False, compare=False, repr=False)
 
 
 @frozen
@@ -108,13 +108,13 @@ class ChangePlan:
     """The fraction of a disk to mark in that forecast."""
     concentration: Concentration | None = None
     """The most concentrated topic before and after such a change."""
-    _profile_notices: tuple[str, ...] = ()
+    profile_notices: tuple[str, ...] = ()
     """The sentences that name this cluster's profiles, if the connection does not use them."""
-    _changes_nothing: bool = False
+    changes_nothing: bool = False
     """Whether the cluster already reports the requested state."""
-    _is_reviewed: bool = field(default=False, compare=False)
+    is_reviewed: bool = field(default=False, compare=False)
     """Whether the user confirmed the plan at a prompt or in a dialog."""
-    _preconditions: Preconditions = field(default=(), compare=False, repr=False)
+    preconditions: Preconditions = field(default=(), compare=False, repr=False)
 
     @property
     def name(self) -> str:
@@ -179,5 +179,5 @@ class ChangeProgress:
 
     stage: ChangeStage
     sentence: str
-    _cancel_wait: Callable[[], object] | None = field(default=None, compare=False, repr=False)
+    cancel_wait: Callable[[], object] | None = field(default=None, compare=False, repr=False)
     """Set while a throttled request waits to be resent. Any thread may call it, and the request is then refused."""

@@ -92,7 +92,7 @@ class QuotaWait:
         # An interruption reports the stage, and CHECKING means that nothing was changed.
         stage = ChangeStage.SENT if self._has_sent else ChangeStage.CHECKING
         self._report(
-            ChangeProgress(stage, text, _cancel_wait=lambda: loop.call_soon_threadsafe(self._cancelled.set))
+            ChangeProgress(stage, text, cancel_wait=lambda: loop.call_soon_threadsafe(self._cancelled.set))
         )
         with suppress(TimeoutError):
             await asyncio.wait_for(self._cancelled.wait(), wait_s)

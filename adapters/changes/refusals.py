@@ -18,16 +18,16 @@ AUTHORIZATION_ERROR_CODES: Final = frozenset(
 
 
 def refusal_error(
-    answer: ChangeResult, undone: str, own: str | None = None, *, needs: str = ""
+    result: ChangeResult, not_done: str, own: str | None = None, *, needs: str = ""
 ) -> RequestError:
     """Return the exception for a result with a non-zero error code.
 
-    `undone` is a phrase such as `orders was not created`, without a period. `own` is the operation's own
+    `not_done` is a phrase such as `orders was not created`, without a period. `own` is the operation's own
     message for this code, if it has one. `needs` names the required permissions, for authorization errors.
     """
-    error_class = AuthorizationError if answer.code in AUTHORIZATION_ERROR_CODES else RequestError
-    error = error_class(answer.code, answer.code_name, own or _refusal_message(answer, undone, needs))
-    error.is_retriable = answer.code in (ErrorCode.THROTTLING_QUOTA_EXCEEDED, ErrorCode.NOT_CONTROLLER)
+    error_class = AuthorizationError if result.code in AUTHORIZATION_ERROR_CODES else RequestError
+    error = error_class(result.code, result.code_name, own or _refusal_message(result, not_done, needs))
+    error.is_retriable = result.code in (ErrorCode.THROTTLING_QUOTA_EXCEEDED, ErrorCode.NOT_CONTROLLER)
     return error
 
 
@@ -55,7 +55,7 @@ def _refusal_message(result: ChangeResult, not_done: str, needs: str) -> str:
     )
 
 
-def broker_message_suffix(answer: ChangeResult) -> str:
+def broker_message_suffix(result: ChangeResult) -> str:
     """Return the broker's error message as the end of a sentence (`: message.`), or just a period if there is none."""
-    message = " ".join((answer.message or "").split()).rstrip(".")
+    message = " ".join((result.message or "").split()).rstrip(".")
     return f": {message}." if message else "."

@@ -24,7 +24,7 @@ class TopicMissingError(RequestError):
 
 
 async def require_topic(
-    admin: AdminClient, name: str, topic_id: bytes | None = None, *, _allows_dispute: bool = False
+    admin: AdminClient, name: str, topic_id: bytes | None = None, *, allows_dispute: bool = False
 ) -> TopicDescription:
     """Describe a topic that must exist and, if `topic_id` is given, must have that ID.
 
@@ -35,7 +35,7 @@ async def require_topic(
         raise _topic_missing_error(name, await admin.client._doubt_about(name))
     if topic_id is not None and topic.id != topic_id:
         raise topic_recreated_error(name, topic_id, topic)
-    return topic if _allows_dispute else undisputed(topic)
+    return topic if allows_dispute else undisputed(topic)
 
 
 async def check_topic_unchanged(

@@ -52,9 +52,9 @@ class DeleteTopic(Change):
     """That backup's file and limits. Set during planning."""
     assumes_compaction: bool = False
     """Whether the backup counts as complete even if the cleanup policy does not explain offsets without records."""
-    _ignores_dispute: bool = False
+    ignores_dispute: bool = False
     """Whether the topic may be deleted although the brokers disagree about it."""
-    _skips_prompt: bool = field(default=False, compare=False)
+    skips_prompt: bool = field(default=False, compare=False)
     """Whether nobody will review the plan, so that it need not wait for every replica's broker."""
 
 

@@ -7,7 +7,7 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Final
 
 from ktui._adapters.changes.operation import PlanContext
-from ktui._adapters.changes.optional_reads import _optional_timeout_s
+from ktui._adapters.changes.optional_reads import optional_timeout_s
 from ktui._adapters.changes.user_sources import user_sources
 from ktui._adapters.client.types import OffsetRange, TopicDescription
 from ktui._adapters.cluster.mirror_topics import MirrorLog
@@ -44,7 +44,7 @@ async def search_users(
     search = UserSearch(
         user_sources(context.admin, context.target), {topic.name: len(topic.partitions)}, checks
     )
-    await search.run(list(context.identity.brokers), within_s=_optional_timeout_s())
+    await search.run(list(context.identity.brokers), within_s=optional_timeout_s())
     return search
 
 

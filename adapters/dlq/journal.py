@@ -53,7 +53,7 @@ class JournalBatch:
     """The location of one record of the batch, or None if it was sent without a transaction."""
     targets: tuple[str, ...] = ()
     """The target topic of each letter; empty if the journal did not record them."""
-    _receipts: tuple[Receipt, ...] = ()
+    receipts: tuple[Receipt, ...] = ()
 
 
 class BatchOutcome(Enum):
@@ -91,7 +91,7 @@ class JournalState:
         if self.last is not None and is_stored:
             self.letters.update(self.last.letters)
             for letter, target, receipt in zip_longest(
-                self.last.letters, self.last.targets, self.last._receipts
+                self.last.letters, self.last.targets, self.last.receipts
             ):
                 self.by_target.setdefault(target, set()).add(letter)
                 self._receipts[target, letter] = receipt or NO_RECEIPT
@@ -238,7 +238,7 @@ def _serialize_batch(batch: JournalBatch) -> dict[str, object]:
         "letters": batch.letters,
         "written": batch.written and batch.written._asdict(),
         "targets": [(topic, len(list(run))) for topic, run in groupby(batch.targets)],
-        "receipts": [(receipt, len(list(run))) for receipt, run in groupby(batch._receipts)],
+        "receipts": [(receipt, len(list(run))) for receipt, run in groupby(batch.receipts)],
     }
 
 

@@ -12,7 +12,7 @@ from pathlib import Path
 from typing import Any, Final, TypeVar
 from urllib.parse import quote
 
-from ktui._adapters.changes.audit import default_state_folder
+from ktui._adapters.changes.audit import default_state_directory
 from ktui._adapters.common.atomic_file import write_atomically
 from ktui._adapters.common.errors import ConfigError
 from ktui._adapters.common.file_lock import lock_now
@@ -35,7 +35,7 @@ class WatchStateStore:
     def __init__(self, cluster: str, state_folder: Path | None = None) -> None:
         self._cluster = cluster
         name = re.sub(r"^\.", "%2E", quote(cluster, safe=":", errors="replace"))[:_MAX_NAME_LENGTH]
-        self.folder = (state_folder or default_state_folder()) / "watch" / name
+        self.folder = (state_folder or default_state_directory()) / "watch" / name
         self._failures: dict[str, str] = {}
 
     @property

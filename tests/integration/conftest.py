@@ -15,7 +15,7 @@ import pytest
 from confluent_kafka import KafkaException, Producer
 from confluent_kafka.admin import AdminClient
 
-from ktui._adapters.changes.audit import default_state_folder
+from ktui._adapters.changes.audit import default_state_directory
 from ktui._adapters.sandbox.cluster import Sandbox
 from ktui._adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSpec
 from tests.conftest import phase_of
@@ -223,7 +223,7 @@ def secured(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFac
 @pytest.fixture(autouse=True)
 def no_unanswered_requests() -> None:
     """Keep a process that an earlier test killed from withholding the requests of this one."""
-    for record in (default_state_folder() / "unanswered").glob("*/*.json"):
+    for record in (default_state_directory() / "unanswered").glob("*/*.json"):
         record.write_bytes(b"")
 
 

@@ -39,7 +39,7 @@ class ChangeReport:
     def planned(self, plan: ChangePlan) -> None:
         if self._is_json:
             self._plans[id(plan.change)] = plan
-        for notice in plan._profile_notices:
+        for notice in plan.profile_notices:
             if notice not in self._notices:
                 self._notices.add(notice)
                 print_note(notice)
@@ -90,9 +90,7 @@ def _effect(plan: ChangePlan, state: str) -> str:
     from ktui._adapters.changes.registry import operation_for
 
     return (
-        "unknown"
-        if state == "done" and operation_for(plan.change)._may_change_nothing(plan.change)
-        else state
+        "unknown" if state == "done" and operation_for(plan.change).may_change_nothing(plan.change) else state
     )
 
 
@@ -104,9 +102,9 @@ def _plan_document(plan: ChangePlan) -> dict[str, object]:
         "subject": {"kind": plan.subject.kind.value, "names": plan.subject.names},
         "cluster_id": plan.cluster_id,
         "parameters": dict(operation_for(plan.change).parameters(plan, plan.change)),
-        "has_effect": not plan._changes_nothing,
+        "has_effect": not plan.changes_nothing,
         "facts": plan.facts,
-        "warnings": (*plan._profile_notices, *plan.warnings),
+        "warnings": (*plan.profile_notices, *plan.warnings),
         "refusals": [refusal.sentence for refusal in plan.refusals],
         "undo": plan.undo,
     }
@@ -114,7 +112,7 @@ def _plan_document(plan: ChangePlan) -> dict[str, object]:
 
 def _outcome_document(plan: ChangePlan, result: ChangeOutcome | BaseException) -> dict[str, object]:
     if not isinstance(result, BaseException):
-        state = "unchanged" if plan._changes_nothing and result.is_done else result.state.value
+        state = "unchanged" if plan.changes_nothing and result.is_done else result.state.value
         return {"state": state, "message": result.sentence, "notes": result.notes}
     if not is_unapplied(result):
         state = "unknown"

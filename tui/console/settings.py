@@ -93,7 +93,7 @@ class ConsoleSettings:
 
         target = with_safeguards(self._target, cluster_id)
         if target.is_locked:
-            self.lock._engage()
+            self.lock.engage()
         profile = next(iter(recognize(target, cluster_id)), None)
         return replace(
             self,

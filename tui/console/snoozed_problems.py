@@ -11,7 +11,7 @@ from math import inf, isfinite
 from pathlib import Path
 from typing import Any, Final
 
-from ktui._adapters.changes.audit import default_state_folder
+from ktui._adapters.changes.audit import default_state_directory
 from ktui._adapters.common.atomic_file import write_atomically
 from ktui._adapters.problems.model import Problem, Severity
 from ktui._adapters.problems.tracker import NOT_CHECKED, ProblemsSnapshot
@@ -26,7 +26,7 @@ UNDATED_S: Final = 86_400.0
 
 def default_snooze_path() -> Path:
     """Return the path of the file that stores snoozed problems."""
-    return default_state_folder() / "not-now.json"
+    return default_state_directory() / "not-now.json"
 
 
 class SnoozedProblems:

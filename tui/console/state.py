@@ -9,7 +9,7 @@ from functools import cached_property
 from typing import TYPE_CHECKING
 from uuid import UUID
 
-from ktui._adapters.changes.audit import default_state_folder
+from ktui._adapters.changes.audit import default_state_directory
 from ktui._adapters.cluster.model import ClusterSnapshot
 from ktui._adapters.connectors.model import ConnectorsSnapshot
 from ktui._adapters.groups.snapshot import GroupsSnapshot
@@ -89,7 +89,7 @@ class ConsoleState:
             default_snooze_path() if player is None and not is_served() else None, clock
         )
         remembers = settings.remembers and player is None
-        self._memory = ConsoleMemory(default_state_folder() / "consoles" if remembers else None, clock)
+        self._memory = ConsoleMemory(default_state_directory() / "consoles" if remembers else None, clock)
         self._tail: BackgroundTail | None = None
         """The tail that the Records screen opened last."""
         self._clock = clock if player is None else player.clock

@@ -170,7 +170,7 @@ class ChangeDialog(ConfirmName):
 
     async def _validate(self, cluster: LiveCluster, plan: ChangePlan) -> None:
         """Spare the user from confirming what Kafka rejects, unless that spends the quota that the change needs."""
-        if not plan.refusals and not operation_for(plan.change)._spends_quota:
+        if not plan.refusals and not operation_for(plan.change).spends_quota:
             await validate_if_possible(cluster.operator, plan)
 
     async def _send(self, cluster: LiveCluster, plan: ChangePlan) -> ChangeOutcome:
@@ -248,7 +248,7 @@ class ChangeDialog(ConfirmName):
     def _post_progress(self, progress: ChangeProgress) -> None:
         """Post a progress update to the dialog. This runs on the feed's thread, where posting is safe."""
         message = self._quota_notice.hear(progress)
-        if progress.stage is ChangeStage.SENT and not progress._cancel_wait:
+        if progress.stage is ChangeStage.SENT and not progress.cancel_wait:
             message = "Deleting…" if self._action.startswith("Delete") else "Applying the change…"
         self.post_message(self.Progressed(message, is_running=progress.stage is ChangeStage.WAITING))
 

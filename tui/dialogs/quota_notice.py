@@ -31,7 +31,7 @@ class QuotaNotice:
 
     def hear(self, progress: ChangeProgress) -> str:
         """Return the text for the dialog. If the dialog has closed, a notification shows the wait instead."""
-        self._cancel_wait = progress._cancel_wait
+        self._cancel_wait = progress.cancel_wait
         if not self.is_waiting:
             return progress.sentence
         if self._app is not None and self._dialog not in self._app.screen_stack:

@@ -24,10 +24,10 @@ def open_private(path: str, flags: int) -> int:
 
 def _last_export() -> LastAttempt:
     from ktui._adapters.changes.audit import (
-        default_state_folder,  # Screens load without the code for changes.
+        default_state_directory,  # Screens load without the code for changes.
     )
 
-    return LastAttempt(default_state_folder(), "export")
+    return LastAttempt(default_state_directory(), "export")
 
 
 def _track_export(path: Path) -> AbstractContextManager[RunningWork]:

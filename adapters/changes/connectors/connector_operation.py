@@ -77,10 +77,10 @@ class ConnectorOperation(Operation[C]):
             receiver=f"{change.worker.url}, which forwards the request to the leader worker",
             undo=self.undo(change, context.target),
             facts=(f"{found.kind} {found.name}   {found.state.lower()}, {_task_summary(found)}",),
-            _changes_nothing=self.verb in ("pause", "resume", "stop") and self.has_taken_effect(found),
+            changes_nothing=self.verb in ("pause", "resume", "stop") and self.has_taken_effect(found),
         )
 
-    def _already_text(self, change: C) -> str:
+    def already_text(self, change: C) -> str:
         return f"{change.connector} is already {self.done}"
 
     def check_state(self, found: Connector) -> None:
@@ -100,7 +100,7 @@ class ConnectorOperation(Operation[C]):
     def parameters(self, plan: ChangePlan, change: C) -> Mapping[str, object]:
         return {"worker": change.worker.url, "facts": list(plan.facts)}
 
-    def _preconditions(self, change: C) -> Preconditions:
+    def preconditions(self, change: C) -> Preconditions:
         async def require_same_cluster(admin: AdminClient) -> None:
             await check_worker_cluster(change.worker, (await admin.identity()).cluster_id)
 

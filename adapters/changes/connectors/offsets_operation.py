@@ -71,7 +71,7 @@ class ConnectorOffsetsOperation(ConnectorOperation[C]):
 
         read, undo = partial(change.worker.offsets, change.connector), self.undo(change, context.target)
         shown = Precondition("connector offsets", change.before, lambda _: read(), check, is_advisory=True)
-        return replace(draft, change=change, facts=(*draft.facts, *steps), undo=undo, _preconditions=(shown,))
+        return replace(draft, change=change, facts=(*draft.facts, *steps), undo=undo, preconditions=(shown,))
 
     def undo(self, change: C, target: ConnectionConfig) -> str:
         """Return the plan's text on how to restore the previous offsets."""

@@ -35,7 +35,7 @@ class Delivery:
     """The records that were sent but not acknowledged."""
     failure: tuple[OutgoingRecord, AdapterError] | None = None
     """The first record that failed for a reason unrelated to its content, and the error."""
-    _receipts: list[Receipt] = field(default_factory=list)
+    receipts: list[Receipt] = field(default_factory=list)
     """The receipt for each stored record."""
 
 
@@ -80,7 +80,7 @@ def _record_batch_result(
         )
         delivery.stored += group
         topic_id = batch.topic.id.hex() if batch.topic.id else None
-        delivery._receipts += [Receipt(topic_id, batch.partition, offset, token_hex(4))] * len(group)
+        delivery.receipts += [Receipt(topic_id, batch.partition, offset, token_hex(4))] * len(group)
         return []
     if batch.may_be_stored or not isinstance(error, RequestError) or error.code not in _CAUSED_BY_A_RECORD:
         delivery.uncertain += group if batch.may_be_stored else []

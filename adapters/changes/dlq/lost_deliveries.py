@@ -26,6 +26,6 @@ async def _lost_in(brokers: TopicAccess, sent: JournalState, name: str) -> Deliv
     log = TopicLog(brokers, topic)
     spans = unknown_to_none(await best_effort(log.spans())) or {}
     ends = {partition: span.stop for partition, span in (spans | log.held_back).items()}
-    receipts = {(name, letter): sent._receipt(name, letter) for letter in sent.by_target[name]}
+    receipts = {(name, record_id): sent._receipt(name, record_id) for record_id in sent.by_target[name]}
     missing = {receipt for receipt in set(receipts.values()) if receipt.is_missing_from(topic, ends)}
     return {key: receipt for key, receipt in receipts.items() if receipt in missing}

@@ -23,7 +23,7 @@ _MAX_LISTED: Final = 5
 _RETRY_SUFFIXES: Final = ("-retry", "-retry-0", ".retry", "_retry")
 
 
-def format_letter_count(count: int) -> str:
+def format_dead_letter_count(count: int) -> str:
     """Return a count such as "3 dead letters"."""
     return counted(count, "dead letter")
 
@@ -31,7 +31,7 @@ def format_letter_count(count: int) -> str:
 def plan_facts(change: SendBack, choice: SendBackSelection) -> Iterator[str]:
     """Yield the plan lines that describe what is sent and how."""
     for name, count in choice.by_target.most_common():
-        yield f"Sends {format_letter_count(count)} from {change.topic} to {name}, with the failure headers removed."
+        yield f"Sends {format_dead_letter_count(count)} from {change.topic} to {name}, with the failure headers removed."
     if choice.sent_before:
         yield f"Not included: {describe_already_sent(change, choice)}"
     yield from _uncompared_notes(choice.comparison)
@@ -59,7 +59,7 @@ def describe_already_sent(change: SendBack, choice: SendBackSelection) -> str:
         sentences.append(f"Use --resend to also send them to {change.to or 'the source topic'}.")
         if unknown := choice.sent_before_to[None]:
             sentences.append(
-                f"--resend also sends the {format_letter_count(unknown)} with no recorded target, "
+                f"--resend also sends the {format_dead_letter_count(unknown)} with no recorded target, "
                 "which may create duplicates."
             )
     return " ".join(sentences)
@@ -104,7 +104,7 @@ def plan_warnings(change: SendBack, choice: SendBackSelection, readers: Readers)
             yield f"{batch}. The outcome of that batch is unknown, so it may be duplicated."
     if len(choice.letters) >= MAX_COUNTED_LETTERS:
         yield (
-            f"One run sends at most {format_letter_count(MAX_COUNTED_LETTERS)}. "
+            f"One run sends at most {format_dead_letter_count(MAX_COUNTED_LETTERS)}. "
             "Run the command again to send the rest."
         )
     yield from unsendable_warnings(choice)
@@ -113,7 +113,7 @@ def plan_warnings(change: SendBack, choice: SendBackSelection, readers: Readers)
 def unsendable_warnings(choice: SendBackSelection) -> Iterator[str]:
     """Yield the reasons why dead letters cannot be sent, most frequent first."""
     for reason, count in choice.left.most_common(_MAX_LISTED):
-        yield f"{format_letter_count(count)} cannot be sent: {reason}."
+        yield f"{format_dead_letter_count(count)} cannot be sent: {reason}."
     others = sum(count for _, count in choice.left.most_common()[_MAX_LISTED:])
     if others:
         yield f"{others:,} more cannot be sent for other reasons."
@@ -122,18 +122,18 @@ def unsendable_warnings(choice: SendBackSelection) -> Iterator[str]:
 def _already_sent_text(topic: str | None, count: int) -> str:
     """Return a phrase such as "3 dead letters were already sent to orders"."""
     where = "(target topic not recorded)" if topic is None else f"to {topic}"
-    return f"{format_letter_count(count)} {'was' if count == 1 else 'were'} already sent {where}"
+    return f"{format_dead_letter_count(count)} {'was' if count == 1 else 'were'} already sent {where}"
 
 
 def _uncompared_notes(comparison: Comparison) -> Iterator[str]:
     """Yield notes about dead letters that were not compared with their originals."""
     if count := comparison.unavailable:
         originals = "the original record, which is" if count == 1 else "the original records, which are"
-        yield f"{format_letter_count(count)} could not be compared with {originals} deleted or unreadable."
+        yield f"{format_dead_letter_count(count)} could not be compared with {originals} deleted or unreadable."
     if count := comparison.skipped:
         yield (
             f"The comparison with the originals timed out after {BUDGET_S:g}s, "
-            f"leaving {format_letter_count(count)} unchecked."
+            f"leaving {format_dead_letter_count(count)} unchecked."
         )
 
 
@@ -147,19 +147,19 @@ def _content_warnings(choice: SendBackSelection) -> Iterator[str]:
             found = f"Dead letter {position} differs from the original record ({', '.join(comparison.parts)})"
         else:
             found = (
-                f"{format_letter_count(comparison.different)} differ from the original records ({parts}; for example "
+                f"{format_dead_letter_count(comparison.different)} differ from the original records ({parts}; for example "
                 f"{position})"
             )
         yield f"{found}. ktui sends the dead letter's content, not the original's."
     for topic, count in choice.payloads_from.most_common():
         yield (
-            f"The missing key and value of {format_letter_count(count)} will be "
+            f"The missing key and value of {format_dead_letter_count(count)} will be "
             f"copied from {topic}, using the offset in the "
             "headers. ktui cannot verify that the record at that offset is the one that failed."
         )
     if choice.without_headers:
         yield (
-            f"{format_letter_count(choice.without_headers)} will be sent without "
+            f"{format_dead_letter_count(choice.without_headers)} will be sent without "
             "the application's headers. Those headers "
             "were only in the original records, which are gone, unreadable or do not match the dead letters."
         )
@@ -205,7 +205,7 @@ def _format_groups(groups: Sequence[ReadingGroup]) -> str:
 def _partition_warnings(change: SendBack, target: TargetTopic, choice: SendBackSelection) -> Iterator[str]:
     """Warn about records whose partition changes, does not match their key or is a guess."""
     name, count = target.topic.name, len(target.topic.partitions)
-    moved = f"{format_letter_count(choice.moved[name])} will go to a different partition than before"
+    moved = f"{format_dead_letter_count(choice.moved[name])} will go to a different partition than before"
     if target.grown_from is not None:
         yield (
             f"{name} appears to have grown from {target.grown_from:,} to {count:,} partitions, so {moved} "
@@ -217,14 +217,14 @@ def _partition_warnings(change: SendBack, target: TargetTopic, choice: SendBackS
         yield f"{name} could not be read to check for added partitions. Each record keeps its original partition."
     if target.partitioner is not None and (misplaced := choice.misplaced[name]):
         yield (
-            f"{format_letter_count(misplaced)} will keep the original partition, "
+            f"{format_dead_letter_count(misplaced)} will keep the original partition, "
             f"although {target.partitioner} would choose a "
             f"different one. There is not enough evidence that partitions were added to {name}."
         )
     if guessed := choice.guessed[name]:
         reason = "has too few keys to identify" if target.is_sampled else "could not be read to identify"
         yield (
-            f"ktui guessed the partition for {format_letter_count(guessed)} "
+            f"ktui guessed the partition for {format_dead_letter_count(guessed)} "
             f"using {target.guess}, because {name} {reason} "
             "its partitioner. A wrong guess splits a key across two partitions. Use --partitioner to specify "
             "the partitioner."

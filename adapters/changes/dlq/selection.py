@@ -103,17 +103,17 @@ class SendBackSelection:
     """The number of records whose key maps to a different partition than they came from, by target topic."""
     guessed: Counter[str] = field(default_factory=Counter)
     """The number of records whose partition is chosen by a guessed partitioner, by target topic."""
-    _lost: Mapping[tuple[str, LetterId], Receipt] = field(default_factory=dict)
+    lost: Mapping[tuple[str, LetterId], Receipt] = field(default_factory=dict)
     """The earlier deliveries whose target has since been recreated or truncated."""
 
     def unsent(self, sent: JournalState) -> set[LetterId]:
         """Return the planned letters that no other run has sent since the plan was made."""
         again = {
-            letter
-            for letter, target in self.resent.items()
+            record_id
+            for record_id, target in self.resent.items()
             if target is None
-            or letter not in sent.by_target.get(target, ())
-            or sent._receipt(target, letter).is_lost
+            or record_id not in sent.by_target.get(target, ())
+            or sent._receipt(target, record_id).is_lost
         }
         return (self.letters - sent.letters) | again
 
@@ -187,41 +187,41 @@ async def select_dead_letters(
     """Scan the records and add the matching dead letters that can be sent to `choice`. Raises AdapterError."""
     originals = OriginalFetcher(admin)
     async for record in records:
-        letter = parse_dead_letter(record)
-        ids = {letter.cause.id, letter.cause.outer_id}
+        dead_letter = parse_dead_letter(record)
+        ids = {dead_letter.cause.id, dead_letter.cause.outer_id}
         if change.causes and ids.isdisjoint(change.causes):
             continue
         choice.met |= ids
-        name = change.to or letter.cause.topic
-        if letter.id in sent and _skip_if_already_sent(change, choice, letter.id, name):
+        name = change.to or dead_letter.cause.topic
+        if dead_letter.id in sent and _skip_if_already_sent(change, choice, dead_letter.id, name):
             continue
         if name is not None and name not in choice.targets:
             await _add_target(admin, change, choice, name)
-        prepared = await prepare_outgoing(change, choice, letter, originals)
+        prepared = await prepare_outgoing(change, choice, dead_letter, originals)
         if isinstance(prepared, str):
             choice.left[prepared] += 1
             continue
-        _add_to_selection(choice, prepared, was_sent=letter.id in sent)
+        _add_to_selection(choice, prepared, was_sent=dead_letter.id in sent)
         _count_partition_changes(choice, prepared)
-        if not letter.is_partial:
+        if not dead_letter.is_partial:
             await choice.comparison.add(prepared.letter, originals)
         if len(choice.letters) >= min(change.first or MAX_COUNTED_LETTERS, MAX_COUNTED_LETTERS):
             break
     _detect_added_partitions(choice)
 
 
-def _previous_target(choice: SendBackSelection, letter: LetterId, target: str | None) -> str | None:
+def _previous_target(choice: SendBackSelection, record_id: LetterId, target: str | None) -> str | None:
     """Return where a letter was sent before, preferring this target; None if it was not recorded."""
-    topics = [topic for topic, letters in choice.history.items() if topic and letter in letters]
+    topics = [topic for topic, record_ids in choice.history.items() if topic and record_id in record_ids]
     return target if target in topics else next(reversed(topics), None)
 
 
 def _skip_if_already_sent(
-    change: SendBack, choice: SendBackSelection, letter: LetterId, target: str | None
+    change: SendBack, choice: SendBackSelection, record_id: LetterId, target: str | None
 ) -> bool:
     """Return whether a letter that was sent before is skipped, and count it if so."""
-    previous = _previous_target(choice, letter, target)
-    if (target, letter) in choice._lost:
+    previous = _previous_target(choice, record_id, target)
+    if (target, record_id) in choice.lost:
         # Consumers may have processed the record before it was lost, so the user decides.
         if not change.resends:
             reason = (
@@ -255,19 +255,19 @@ async def _add_target(admin: AdminClient, change: SendBack, choice: SendBackSele
 
 def _add_to_selection(choice: SendBackSelection, prepared: OutgoingRecord, *, was_sent: bool) -> None:
     """Add a record to the selection and update its counters."""
-    letter = prepared.letter
-    choice.letters.add(letter.id)
-    choice.causes[letter.cause] += 1
+    dead_letter = prepared.letter
+    choice.letters.add(dead_letter.id)
+    choice.causes[dead_letter.cause] += 1
     choice.by_target[prepared.topic] += 1
     choice.without_headers += prepared.lacks_headers
-    if (group := letter.group) is not None:
+    if (group := dead_letter.group) is not None:
         choice.failed_groups.add(group)
-    if letter.is_partial and letter.origin is not None:
-        choice.payloads_from[letter.origin.topic] += 1
+    if dead_letter.is_partial and dead_letter.origin is not None:
+        choice.payloads_from[dead_letter.origin.topic] += 1
     if was_sent:
-        previous = _previous_target(choice, letter.id, prepared.topic)
-        is_in_target = previous == prepared.topic and (previous, letter.id) not in choice._lost
-        choice.resent[letter.id] = None if is_in_target else prepared.topic
+        previous = _previous_target(choice, dead_letter.id, prepared.topic)
+        is_in_target = previous == prepared.topic and (previous, dead_letter.id) not in choice.lost
+        choice.resent[dead_letter.id] = None if is_in_target else prepared.topic
         choice.resent_after[previous] += 1
 
 
@@ -333,14 +333,20 @@ async def prepare_outgoing(
     return OutgoingRecord(letter, name, partition, record, size, lacks_headers)
 
 
-def _source_partition(letter: DeadLetter, target: str) -> int | None:
+def _source_partition(dead_letter: DeadLetter, target: str) -> int | None:
     """Return the partition of `target` that the dead letter came from, or None if it came from another topic."""
-    return letter.origin.partition if letter.origin is not None and letter.origin.topic == target else None
+    return (
+        dead_letter.origin.partition
+        if dead_letter.origin is not None and dead_letter.origin.topic == target
+        else None
+    )
 
 
-def _resolve_target(change: SendBack, choice: SendBackSelection, letter: DeadLetter) -> TargetTopic | str:
+def _resolve_target(
+    change: SendBack, choice: SendBackSelection, dead_letter: DeadLetter
+) -> TargetTopic | str:
     """Return the topic that the letter goes to, or why it cannot go there."""
-    name = change.to or letter.cause.topic
+    name = change.to or dead_letter.cause.topic
     if name is None:
         return NO_ORIGIN
     if name == change.topic:
@@ -379,20 +385,20 @@ async def _rejection_reason(target: TargetTopic, record: NewRecord, size: int) -
 
 
 async def _find_lost_mask(
-    masks: Masks, letter: DeadLetter, source: Record, target: str, originals: OriginalFetcher
+    masks: Masks, dead_letter: DeadLetter, source: Record, target: str, originals: OriginalFetcher
 ) -> str | None:
     """Return a topic whose masked fields would become readable if the record were sent to the target, or None."""
     if not masks.rules:
         return None
     # A copied original may itself be a dead letter, and it is sent without the headers that mask it.
-    topics = [*letter.source_topics, *parse_dead_letter(source).source_topics]
+    topics = [*dead_letter.source_topics, *parse_dead_letter(source).source_topics]
     # The dead-letter topic's own masks do not matter for a record that returns to where it already was.
-    returns = target == letter.cause.topic
-    if returns and letter.may_inherit_origin:
-        original = await originals.fetch(letter)
-        returns = isinstance(original, Record) and _is_original(letter, original)
+    returns = target == dead_letter.cause.topic
+    if returns and dead_letter.may_inherit_origin:
+        original = await originals.fetch(dead_letter)
+        returns = isinstance(original, Record) and _is_original(dead_letter, original)
     if not returns:
-        topics.append(letter.record.topic)
+        topics.append(dead_letter.record.topic)
     for part in RecordPart:
         masked_fields = {rule.field for rule in masks.rules_for(target, part)}
         for topic in topics:
@@ -403,43 +409,45 @@ async def _find_lost_mask(
     return None
 
 
-async def _source_record(change: SendBack, letter: DeadLetter, originals: OriginalFetcher) -> Record | str:
+async def _source_record(
+    change: SendBack, dead_letter: DeadLetter, originals: OriginalFetcher
+) -> Record | str:
     """Return the record to send, or the reason why there is none.
 
     The record has the original's timestamp if that is wanted and known. The original replaces the dead letter
     only if the dead letter lacks part of it.
     """
-    record, timestamp = letter.record, letter.original_timestamp if change.keeps_timestamp else None
+    record, timestamp = dead_letter.record, dead_letter.original_timestamp if change.keeps_timestamp else None
     if timestamp is not None:
         record = record._replace(timestamp=timestamp)
-    needs_proof = (change.to is None or letter.is_partial) and letter.may_inherit_origin
+    needs_proof = (change.to is None or dead_letter.is_partial) and dead_letter.may_inherit_origin
     needs_timestamp = change.keeps_timestamp and timestamp is None
-    if letter.keeps_headers and not (letter.is_partial or needs_proof or needs_timestamp):
+    if dead_letter.keeps_headers and not (dead_letter.is_partial or needs_proof or needs_timestamp):
         return record
-    original = await originals.fetch(letter)
-    is_same = isinstance(original, Record) and _is_original(letter, original)
+    original = await originals.fetch(dead_letter)
+    is_same = isinstance(original, Record) and _is_original(dead_letter, original)
     if needs_proof and not is_same:
-        return _unverified_origin_reason(letter)
+        return _unverified_origin_reason(dead_letter)
     if isinstance(original, str):
-        return f"the key or value is missing, and {original}" if letter.is_partial else record
-    if letter.is_partial or (is_same and not letter.keeps_headers):
+        return f"the key or value is missing, and {original}" if dead_letter.is_partial else record
+    if dead_letter.is_partial or (is_same and not dead_letter.keeps_headers):
         return original
     return record._replace(timestamp=original.timestamp) if is_same and needs_timestamp else record
 
 
-def _is_original(letter: DeadLetter, original: Record) -> bool:
+def _is_original(dead_letter: DeadLetter, original: Record) -> bool:
     """Return whether the dead letter's bytes confirm that `original` is the record that it came from."""
-    if letter.is_partial:
-        return letter.record.value is not None and letter.record.value == original.value
-    return has_same_bytes(letter, original)
+    if dead_letter.is_partial:
+        return dead_letter.record.value is not None and dead_letter.record.value == original.value
+    return has_same_bytes(dead_letter, original)
 
 
-def _unverified_origin_reason(letter: DeadLetter) -> str:
+def _unverified_origin_reason(dead_letter: DeadLetter) -> str:
     """Return the reason for skipping a dead letter whose source topic cannot be verified."""
-    topics = [_truncate_topic_name(topic) for topic in letter.source_topics]
+    topics = [_truncate_topic_name(topic) for topic in dead_letter.source_topics]
     names = ", ".join(topics[:_MAX_LISTED_TOPICS]) + (", …" if len(topics) > _MAX_LISTED_TOPICS else "")
     doubt = f"the header that names {names} may be inherited from another record"
     doubt = f"the headers name several source topics ({names})" if len(topics) > 1 else doubt
-    if letter.is_partial:
+    if dead_letter.is_partial:
         return f"the key or value is missing and cannot be copied safely, because {doubt}"
     return f"{doubt}, and no identical original record was found. Choose the target topic with --to"

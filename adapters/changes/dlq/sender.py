@@ -206,19 +206,19 @@ class DeadLetterSender:
         await self._write_journal(compact)
         await self._start_producer()
         await self._resolve_interrupted_batch()
-        if self._choice._lost:  # This run's records will fill the offsets whose absence shows the loss.
-            self._journal.sent._mark_lost(self._choice._lost)
+        if self._choice.lost:  # This run's records will fill the offsets whose absence shows the loss.
+            self._journal.sent._mark_lost(self._choice.lost)
             await self._write_journal(compact)
-        letters = self._choice.unsent(self._journal.sent)
-        self.due = len(letters)
+        record_ids = self._choice.unsent(self._journal.sent)
+        self.due = len(record_ids)
         log = TopicLog(admin, await require_topic(admin, self._change.topic, self._choice.topic_id))
         originals = OriginalFetcher(admin)
-        async for record in log.records(_offset_ranges(letters)):
+        async for record in log.records(_offset_ranges(record_ids)):
             if self._tally.stop.is_set():
                 return
-            letter = parse_dead_letter(record)
-            if letter.id in letters and letter.cause not in self._tally.came_back:
-                prepared = await prepare_outgoing(self._change, self._choice, letter, originals)
+            dead_letter = parse_dead_letter(record)
+            if dead_letter.id in record_ids and dead_letter.cause not in self._tally.came_back:
+                prepared = await prepare_outgoing(self._change, self._choice, dead_letter, originals)
                 if isinstance(prepared, str):
                     self.left[prepared] += 1
                 else:
@@ -241,10 +241,10 @@ class DeadLetterSender:
         """Add a note for each reason why records were not sent. Raises RequestError if brokers rejected them all."""
         for reason, count in self.left.items():
             if reason in self._rejected:
-                letters = self._rejected[reason][1]
+                record_ids = self._rejected[reason][1]
                 records = (
                     f"{counted(count, 'dead letter')} from {self._change.topic} "
-                    f"({_format_positions(letters)})"
+                    f"({_format_positions(record_ids)})"
                 )
                 self.notes.append(f"The broker rejected {records}: {reason}.")
             else:
@@ -306,7 +306,7 @@ class DeadLetterSender:
             f"Sent the first record for cause {prepared.letter.cause.id}. Waiting {wait_s}s to see if it fails again."
         )
         if await watch.wait_for_return(
-            lambda letter: _is_trial_record(letter, prepared, written), wait_s, self._tally.stop
+            lambda dead_letter: _is_trial_record(dead_letter, prepared, written), wait_s, self._tally.stop
         ):
             self._tally.came_back.append(prepared.letter.cause)
         elif self.due == 1 and not self._tally.stop.is_set():
@@ -346,7 +346,7 @@ class DeadLetterSender:
         await self._write_journal(partial(self._journal.begin, _journal_batch(batch)))
         delivery = await deliver(self._producer, batch, self._targets)
         self._tally.sent += len(delivery.stored)
-        stored = _journal_batch(delivery.stored, receipts=delivery._receipts)
+        stored = _journal_batch(delivery.stored, receipts=delivery.receipts)
         await self._write_journal(partial(self._journal.begin, stored))  # It replaces the entry above.
         await self._write_journal(partial(self._journal.end, is_stored=True))
         if delivery.failure is None:
@@ -366,7 +366,7 @@ class DeadLetterSender:
             if not delivery.stored:
                 await self._producer.abort()
                 return delivery
-            entry = _journal_batch(delivery.stored, delivery.written, delivery._receipts)
+            entry = _journal_batch(delivery.stored, delivery.written, delivery.receipts)
             await self._write_journal(partial(self._journal.begin, entry))
         except AdapterError:
             await self._producer.abort()
@@ -420,31 +420,33 @@ def _error_with_position(failed: OutgoingRecord, error: AdapterError) -> Adapter
     return with_message(error, message)
 
 
-def _format_positions(letters: Sequence[LetterId]) -> str:
+def _format_positions(record_ids: Sequence[LetterId]) -> str:
     """List the partitions and offsets of the first few dead letters."""
     named = [
-        f"partition {partition}, offset {offset}" for partition, offset, _ in letters[:_MAX_LISTED_RECORDS]
+        f"partition {partition}, offset {offset}" for partition, offset, _ in record_ids[:_MAX_LISTED_RECORDS]
     ]
-    more = len(letters) - len(named)
+    more = len(record_ids) - len(named)
     return "; ".join(named) + (f"; and {more:,} more" if more else "")
 
 
-def _offset_ranges(letters: Collection[LetterId]) -> Mapping[int, range]:
+def _offset_ranges(record_ids: Collection[LetterId]) -> Mapping[int, range]:
     """Return the smallest offset range in each partition that covers the given dead letters."""
     spans: dict[int, range] = {}
-    for partition, offset, _ in letters:
+    for partition, offset, _ in record_ids:
         known = spans.get(partition, range(offset, offset + 1))
         spans[partition] = range(min(known.start, offset), max(known.stop, offset + 1))
     return spans
 
 
-def _is_trial_record(letter: DeadLetter, prepared: OutgoingRecord, written: ProducedRecordLocation) -> bool:
+def _is_trial_record(
+    dead_letter: DeadLetter, prepared: OutgoingRecord, written: ProducedRecordLocation
+) -> bool:
     """Return whether a new dead letter is the trial record that failed again.
 
     It is matched by the origin in its headers, or by key and value if the headers give no offset.
     """
-    if letter.origin is not None and letter.origin.offset is not None:
-        return letter.origin == written[:3]
-    record = letter.record
+    if dead_letter.origin is not None and dead_letter.origin.offset is not None:
+        return dead_letter.origin == written[:3]
+    record = dead_letter.record
     has_count = any(name == SENT_BACK_HEADER for name, _ in record.headers)
     return has_count and (record.key, record.value) == (prepared.record.key, prepared.record.value)

@@ -196,7 +196,7 @@ async def _describe_group(admin: AdminClient, listed: GroupListing) -> CurrentGr
             )
         return group
 
-    response = await _read_from_coordinator(admin, listed, read)
+    response = await read_from_coordinator(admin, listed, read)
     if response.seen is None or response.offsets is None:
         text = f"{name} was not changed: its members or offsets could not be read ({response.reason})."
         raise AuthorizationError(
@@ -217,7 +217,7 @@ async def may_have_hidden_offsets(admin: AdminClient, there: CurrentGroup) -> bo
     request = partial(
         hidden_topics, kind=there.listed.type or GroupType.CLASSIC, group=there.listed.name, topics=[OFFSETS]
     )
-    hidden = await best_effort(_read_from_coordinator(admin, there.listed, request))
+    hidden = await best_effort(read_from_coordinator(admin, there.listed, request))
     return hidden is UNKNOWN or bool(hidden)
 
 
@@ -235,7 +235,7 @@ async def reject_hidden_topics(
     request = partial(
         hidden_topics, kind=group.type or GroupType.CLASSIC, group=group.name, topics=sorted(without_offsets)
     )
-    hidden = await _read_from_coordinator(admin, group, request)
+    hidden = await read_from_coordinator(admin, group, request)
     if hidden:
         code, names = ErrorCode.TOPIC_AUTHORIZATION_FAILED, ", ".join(sorted(hidden))
         text = f"{undone}: you are not authorized to read its offsets on {names}. Requires Describe on topic {names}."
@@ -285,14 +285,14 @@ async def send_to_coordinator(
     return await admin.client.on_coordinator(api, name, send, coordinator=coordinator, within_s=within_s)
 
 
-async def _read_from_coordinator(admin: AdminClient, group: GroupListing, send: Send[T]) -> T:
+async def read_from_coordinator(admin: AdminClient, group: GroupListing, send: Send[T]) -> T:
     """Send a read request to the coordinator of a listed group."""
     return await admin.client.on_coordinator(
         ApiKey.OFFSET_FETCH, group.name, send, coordinator=group.coordinator
     )
 
 
-def reject_active_group(there: CurrentGroup, undone: str) -> None:
+def reject_active_group(there: CurrentGroup, not_done: str) -> None:
     """Raise RequestError if the group is active.
 
     Kafka rejects offset changes for an active group, and its members' commits would overwrite them.
@@ -310,15 +310,15 @@ def reject_active_group(there: CurrentGroup, undone: str) -> None:
     consumers = "the consumer" if len(description.members) == 1 else "the consumers"
     raise kafka_error(
         ErrorCode.NON_EMPTY_GROUP,
-        f"{undone}: the group {activity}. Stop {consumers} first, because offsets can only be changed while the group "
+        f"{not_done}: the group {activity}. Stop {consumers} first, because offsets can only be changed while the group "
         "is inactive. A consumer that was killed remains a member until its session times out.",
     )
 
 
-def reject_share_group(there: CurrentGroup, undone: str) -> None:
+def reject_share_group(there: CurrentGroup, not_done: str) -> None:
     """Raise RequestError for a share group, which stores a different kind of offsets."""
     if there.listed.type is GroupType.SHARE:
-        text = f"{undone}: this operation is not supported for share groups."
+        text = f"{not_done}: this operation is not supported for share groups."
         raise kafka_error(ErrorCode.INVALID_REQUEST, text)
 
 

@@ -42,11 +42,11 @@ def format_offsets_csv(offsets: Mapping[str, Mapping[TopicPartition, int]]) -> s
 
 
 def read_offsets(
-    path: str | Path, groups: Sequence[str], tell: Callable[[str], object] = lambda _: None
+    path: str | Path, groups: Sequence[str], notify: Callable[[str], object] = lambda _: None
 ) -> GroupOffsets:
     """Read the offsets of the given groups from a CSV file.
 
-    `tell` receives a warning if the file also covers other groups. Raises ConfigError for an invalid line, or
+    `notify` receives a warning if the file also covers other groups. Raises ConfigError for an invalid line, or
     if a group has no offsets.
     """
     found: GroupOffsets = {group: {} for group in groups}
@@ -70,7 +70,7 @@ def read_offsets(
             others.setdefault(group, number)
     for group, number in list(others.items())[:1]:
         more = f" and of {counted(len(others) - 1, 'other group')}" if len(others) > 1 else ""
-        tell(f"{path}: ignoring the offsets of group {group!r} (first at line {number}){more}")
+        notify(f"{path}: ignoring the offsets of group {group!r} (first at line {number}){more}")
     missing = next((group for group, partitions in found.items() if not partitions), None)
     if missing is not None:
         raise ConfigError(f"{path} has no offsets for {missing}.")

@@ -37,7 +37,9 @@ class OffsetsChange(Change):
     """The base class of requests to change one group's committed offsets."""
 
     group: str
-    _group: CurrentGroup | Unknown = field(default=UNKNOWN, compare=False, repr=False, kw_only=True)
+    coordinator_state: CurrentGroup | Unknown = field(
+        default=UNKNOWN, compare=False, repr=False, kw_only=True
+    )
     """The group during planning. A share group's plan can show later offsets than the stored ones."""
 
 
@@ -140,8 +142,10 @@ class OffsetsOperation(Operation[O]):
 
     def _partition_error(self, change: O, key: TopicPartition, result: ChangeResult) -> RequestError:
         """Return the exception for a partition whose offset change was refused."""
-        undone = f"{change.group} was not changed"
+        not_done = f"{change.group} was not changed"
         reason = self.refusal_reason(key, result)
         on_group, on_topic = self.documented_changes[0].rights
         needs = f"{on_group.operation} on group {change.group} and {on_topic.operation} on topic {key[0]}"
-        return refusal_error(result, undone, None if reason is None else f"{undone}: {reason}.", needs=needs)
+        return refusal_error(
+            result, not_done, None if reason is None else f"{not_done}: {reason}.", needs=needs
+        )

@@ -83,16 +83,18 @@ async def record_to_skip(
     admin: AdminClient, group: str, topic: TopicDescription, index: int, offset: int | None, end: int
 ) -> Record:
     """Return the record that the group would consume next. Raises RequestError if there is none."""
-    undone, where = f"{group} was not changed", format_group_partition((topic.name, index))
+    not_done, where = f"{group} was not changed", format_group_partition((topic.name, index))
     if offset is None:
-        text = f"{undone}: it has no committed offset for {where}. Reset to an offset, a time or either end."
+        text = (
+            f"{not_done}: it has no committed offset for {where}. Reset to an offset, a time or either end."
+        )
     elif offset >= end:
-        text = f"{undone}: it is already at the end of {where}."
+        text = f"{not_done}: it is already at the end of {where}."
     else:
         stream = _committed_records(admin, topic, index, range(offset, end))
         if records := await stream.first(1, max_reads=_MAX_READS):
             return records[0]
-        text = f"{undone}: {_explain_missing_record(stream, where, offset)}"
+        text = f"{not_done}: {_explain_missing_record(stream, where, offset)}"
     raise kafka_error(ErrorCode.INVALID_REQUEST, text)
 
 

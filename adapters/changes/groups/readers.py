@@ -88,14 +88,14 @@ class _Search:
 
 
 async def find_consuming_groups(
-    admin: AdminClient, topic: TopicDescription, *, _needs_all: bool = False
+    admin: AdminClient, topic: TopicDescription, *, needs_all: bool = False
 ) -> tuple[ReadingGroup, ...]:
     """Return the groups that consume the topic, those with the most members first.
 
-    Raises AdapterError if a broker does not respond or, with `_needs_all`, if some groups may be offline.
+    Raises AdapterError if a broker does not respond or, with `needs_all`, if some groups may be offline.
     """
     found = await _search(admin, topic)
-    if _needs_all and found.may_miss_coordinators:
+    if needs_all and found.may_miss_coordinators:
         raise AdapterError(str(found.gap))
     return found.readers
 
@@ -166,7 +166,7 @@ def _no_new(
             named = f"{plural(len(groups), 'group')} {first_few(groups, _MAX_NAMED_GROUPS)}"
             raise outdated_plan_error(f"{topic.name} has gained {what} ({named})")
 
-    read = partial(find_consuming_groups, topic=topic, _needs_all=True)
+    read = partial(find_consuming_groups, topic=topic, needs_all=True)
     fact: Precondition[Sequence[ReadingGroup]] = Precondition(
         "consumers", (), read, check, is_advisory=True, guards_records=True
     )

@@ -7,7 +7,7 @@ from typing import Final
 
 from ktui._adapters.changes.admin import AdminClient
 from ktui._adapters.changes.groups.coordinators import CurrentGroup
-from ktui._adapters.changes.optional_reads import UNKNOWN, Unknown, _optional_timeout_s, best_effort
+from ktui._adapters.changes.optional_reads import UNKNOWN, Unknown, best_effort, optional_timeout_s
 from ktui._adapters.changes.user_sources import user_sources
 from ktui._adapters.changes.user_warnings import gap_warnings
 from ktui._adapters.cluster.mirror_topics import MirrorLog
@@ -65,7 +65,7 @@ async def _read_checkpoints(
 ) -> tuple[GroupCheckpoints | None, tuple[str, ...]]:
     """Return the group's checkpoints on these topics, and a warning if there may be others."""
     search = UserSearch(user_sources(admin), {}, (Check.MIRROR_MAKER,), mirror_logs=(MirrorLog.CHECKPOINTS,))
-    await search.run((), within_s=_optional_timeout_s())
+    await search.run((), within_s=optional_timeout_s())
     return search.mirrors.checkpoints_of(group, topics), tuple(
         gap_warnings(search.gaps(), Check.MIRROR_MAKER)
     )

@@ -77,7 +77,7 @@ class ResetOffsets(OffsetsChange):
     listed: Mapping[TopicPartition, int] = field(default_factory=dict, hash=False)
     is_share_group: bool = False
     """Set during planning. A share group's partitions are all in `moves`, because its reset also discards state."""
-    _topic_ids: Mapping[str, bytes | None] = field(default_factory=dict, compare=False)
+    topic_ids: Mapping[str, bytes | None] = field(default_factory=dict, compare=False)
     """The IDs of the topics whose offsets were planned. A commit names only the topic."""
 
     @property

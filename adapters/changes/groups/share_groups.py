@@ -13,8 +13,8 @@ from typing import NamedTuple
 from ktui._adapters.changes.admin import AdminClient
 from ktui._adapters.changes.groups.coordinators import (
     CurrentGroup,
-    _read_from_coordinator,
     format_group_partition,
+    read_from_coordinator,
 )
 from ktui._adapters.changes.optional_reads import UNKNOWN, best_effort
 from ktui._adapters.client.client import all_values
@@ -50,7 +50,7 @@ async def known_partitions(admin: AdminClient, group: CurrentGroup) -> list[Topi
     if not is_share_group(group):
         return sorted(group.offsets)
     send = partial(list_share_partitions, group=group.listed.name)
-    return await _read_from_coordinator(admin, group.listed, send)
+    return await read_from_coordinator(admin, group.listed, send)
 
 
 async def read_positions(
@@ -67,7 +67,7 @@ async def read_positions(
             raise found
         return found
 
-    stored = await _read_from_coordinator(admin, group.listed, fetch)
+    stored = await read_from_coordinator(admin, group.listed, fetch)
     offsets, inexact = {}, set()
     for key in stored.keys() & ends.keys():
         start, lag = stored[key]

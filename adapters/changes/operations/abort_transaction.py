@@ -170,7 +170,7 @@ class AbortTransactionOperation(Operation[AbortTransaction]):
             "coordinator_epoch": None if producer is None else producer.coordinator_epoch,
         }
 
-    def _preconditions(self, change: AbortTransaction) -> Preconditions:
+    def preconditions(self, change: AbortTransaction) -> Preconditions:
         async def require_same_producer(admin: AdminClient) -> None:
             topic = await require_topic(admin, change.topic, change.topic_id)
             if (await _require_hanging(admin, change, topic))[0].producer != change.producer:

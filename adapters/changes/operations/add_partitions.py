@@ -112,7 +112,7 @@ class AddPartitionsOperation(Operation[AddPartitions]):
         _IGNORE_REASSIGNMENT,
     )  # fmt: skip
     supports_validation = True
-    _spends_quota = True
+    spends_quota = True
     done = "changed"
 
     def hints(self, snapshot: ClusterSnapshot, here: Values) -> Mapping[str, str]:
@@ -188,7 +188,7 @@ class AddPartitionsOperation(Operation[AddPartitions]):
             ),
             impact=TopicImpact(current, factor, topic_id=topic.id, is_internal=topic.is_internal),
             refusals=remote_metadata_refusals(topic.name, is_overridden=change.ignores_tiered_storage),
-            _preconditions=_not_moving(context, change, is_moving=is_moving),
+            preconditions=_not_moving(context, change, is_moving=is_moving),
         )
 
     def parameters(self, plan: ChangePlan, change: AddPartitions) -> Mapping[str, object]:
@@ -197,7 +197,7 @@ class AddPartitionsOperation(Operation[AddPartitions]):
         override = {"ignore_reassignment": True} if change.ignores_reassignment else {}
         return {"partitions": change.count, "before": before, "assignment": assignment, **override}
 
-    def _preconditions(self, change: AddPartitions) -> Preconditions:
+    def preconditions(self, change: AddPartitions) -> Preconditions:
         yield same_topic(change.topic, change.topic_id)
 
     async def validate(self, admin: AdminClient, change: AddPartitions, timeout_s: float) -> ChangeResult:
@@ -207,14 +207,14 @@ class AddPartitionsOperation(Operation[AddPartitions]):
             raise _request_error(change, result)
         return result
 
-    def _new_partitions(self, plan: ChangePlan, change: AddPartitions) -> int:
+    def new_partitions(self, plan: ChangePlan, change: AddPartitions) -> int:
         assert plan.impact is not None
         return change.count - (plan.impact.partitions or 0)
 
-    def _with_one_partition(
+    def with_one_partition(
         self, plan: ChangePlan, change: AddPartitions, doubt: Callable[[Sequence[int]], int]
     ) -> AddPartitions:
-        count = change.count - self._new_partitions(plan, change) + 1
+        count = change.count - self.new_partitions(plan, change) + 1
         return replace(
             change, count=count, assignment=change.assignment and (max(change.assignment, key=doubt),)
         )
@@ -222,7 +222,7 @@ class AddPartitionsOperation(Operation[AddPartitions]):
     async def apply(self, context: ApplyContext, plan: ChangePlan, change: AddPartitions) -> ChangeEvidence:
         context.report_sent(plan)
         send = partial(_send_request, context.admin, change, context.timeout_s, validate_only=False)
-        result, lost = await context.await_result(context._quota.send(change.topic, send))
+        result, lost = await context.await_result(context.quota.send(change.topic, send))
         if result is not None and result.code:
             raise _request_error(change, result)
         if lost is None:

@@ -100,7 +100,7 @@ class AddVoterOperation(VoterOperation[AddVoter]):
             ),
             warnings=tuple(_warnings(change, known, after)),
         )
-        return await self._checked(context, draft)
+        return await self.checked(context, draft)
 
     async def apply(self, context: ApplyContext, plan: ChangePlan, change: AddVoter) -> ChangeEvidence:
         assert change.directory_id is not None

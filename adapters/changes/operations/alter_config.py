@@ -105,14 +105,14 @@ class AlterConfig(Change):
     """Whether the change may erase the eligible leader replicas of an offline partition."""
     erases_elr: bool = False
     """Whether a KRaft controller will write min.insync.replicas. Set during planning."""
-    _has_risky_undo: bool = False
-    _old_values: Mapping[str, object] | None = field(default=None, compare=False)
+    has_risky_undo: bool = False
+    old_values: Mapping[str, object] | None = field(default=None, compare=False)
     """The values before the change for the audit log, or None if they are unknown. Set during planning."""
-    _settled_keys: frozenset[str] = frozenset()
+    settled_keys: frozenset[str] = frozenset()
     """The keys that are known to be as requested already. Set during planning."""
-    _unlisted_deletes: frozenset[str] = frozenset()
+    unlisted_deletes: frozenset[str] = frozenset()
     """The deleted keys for which a broker does not reveal whether it has an override. Set during planning."""
-    _controllers: tuple[Address, ...] | None = None
+    controllers: tuple[Address, ...] | None = None
     """The controllers that get the request because the broker is down, or else None. Set during planning."""
 
 
@@ -157,9 +157,9 @@ class AlterConfigOperation(Operation[AlterConfig]):
         """Return the AlterConfigs permission required on the topic, or on the cluster for broker configs."""
         if change.owner.kind is ConfigResourceType.GROUP:
             return ()  # Not every release lists AlterConfigs among a group's authorized operations.
-        return self._documented_change(change).rights[0].requirements_for((change.owner.name,))
+        return self.documented_change(change).rights[0].requirements_for((change.owner.name,))
 
-    def _documented_change(self, change: AlterConfig) -> DocumentedChange:
+    def documented_change(self, change: AlterConfig) -> DocumentedChange:
         kinds = (ConfigResourceType.TOPIC, ConfigResourceType.BROKER, ConfigResourceType.GROUP)
         return self.documented_changes[kinds.index(change.owner.kind)]
 
@@ -187,18 +187,18 @@ class AlterConfigOperation(Operation[AlterConfig]):
         return {
             "set": _redacted_values(change),
             "delete": list(change.deletes),
-            "old": change._old_values,
+            "old": change.old_values,
             **override,
         }
 
-    def _changes_nothing(self, change: AlterConfig) -> bool:
-        return change._settled_keys.issuperset((*change.sets, *change.deletes))
+    def changes_nothing(self, change: AlterConfig) -> bool:
+        return change.settled_keys.issuperset((*change.sets, *change.deletes))
 
-    def _may_change_nothing(self, change: AlterConfig) -> bool:
-        others = {*change.sets, *change.deletes} - change._unlisted_deletes
-        return bool(change._unlisted_deletes) and others <= change._settled_keys
+    def may_change_nothing(self, change: AlterConfig) -> bool:
+        others = {*change.sets, *change.deletes} - change.unlisted_deletes
+        return bool(change.unlisted_deletes) and others <= change.settled_keys
 
-    def _preconditions(self, change: AlterConfig) -> Preconditions:
+    def preconditions(self, change: AlterConfig) -> Preconditions:
         if change.owner.kind is ConfigResourceType.TOPIC:
             yield same_topic(change.owner.name, change.topic_id)
         if change.erases_elr:
@@ -219,7 +219,7 @@ class AlterConfigOperation(Operation[AlterConfig]):
         )
         if result is not None and result.code:
             raise alter_config_error(change, result)
-        if lost is None and change._controllers:  # The controller responds once the change is committed.
+        if lost is None and change.controllers:  # The controller responds once the change is committed.
             return acknowledged_evidence(_done_text(change))
         if lost is None:
             context.report_waiting("Change accepted. Waiting for the brokers to report it.")
@@ -268,7 +268,7 @@ async def plan_with_undo(context: PlanContext, change: AlterConfig) -> tuple[Pla
     draft = PlanDraft(
         replace(change, endangers_remote_records=endangers),
         request=f"IncrementalAlterConfigs: {owner.text}, {describe_config_change(change)}",
-        undo=(UNDO_CAUTION if change._has_risky_undo else "") + _undo_text(change, current),
+        undo=(UNDO_CAUTION if change.has_risky_undo else "") + _undo_text(change, current),
         facts=tuple(_diff_lines(change, known, inherited)),
         warnings=(
             *of_topics,
@@ -278,9 +278,9 @@ async def plan_with_undo(context: PlanContext, change: AlterConfig) -> tuple[Pla
         ),
         receiver=_receiver(change),
         impact=impact,
-        _preconditions=_configs_as_planned(change, known, risks),
+        preconditions=_configs_as_planned(change, known, risks),
     )
-    return await AlterConfigOperation()._checked(context, draft), _inverse_change(change, current)
+    return await AlterConfigOperation().checked(context, draft), _inverse_change(change, current)
 
 
 def _with_current(change: AlterConfig, current: Mapping[str, ConfigValue] | None) -> AlterConfig:
@@ -290,10 +290,10 @@ def _with_current(change: AlterConfig, current: Mapping[str, ConfigValue] | None
     keys = (*change.sets, *change.deletes)
     return replace(
         change,
-        _has_risky_undo=_undo_removes_records(change, current),
-        _old_values={key: _audited_value(change, key, current.get(key)) for key in keys},
-        _settled_keys=frozenset(key for key in keys if _is_settled(change, key, current.get(key))),
-        _unlisted_deletes=frozenset(
+        has_risky_undo=_undo_removes_records(change, current),
+        old_values={key: _audited_value(change, key, current.get(key)) for key in keys},
+        settled_keys=frozenset(key for key in keys if _is_settled(change, key, current.get(key))),
+        unlisted_deletes=frozenset(
             key
             for key in change.deletes
             if key not in current and change.owner.own_source is ConfigSource.BROKER
@@ -312,20 +312,20 @@ def _with_controllers(context: PlanContext, change: AlterConfig) -> AlterConfig:
     if int(change.owner.name) in context.identity.brokers:
         return change
     return replace(
-        change, _controllers=context.target.bootstrap_controllers, _unlisted_deletes=frozenset(change.deletes)
+        change, controllers=context.target.bootstrap_controllers, unlisted_deletes=frozenset(change.deletes)
     )
 
 
 def _receiver(change: AlterConfig) -> str | None:
-    if change._controllers is not None:
+    if change.controllers is not None:
         return f"the active controller, because {change.owner.text} is not active"
     return change.owner.text if change.owner.subject.kind is SubjectKind.BROKER else None
 
 
 def _done_text(change: AlterConfig) -> str:
     """Say what has changed, without claiming that an override existed if that is unknown."""
-    owner, unlisted = change.owner.text, ", ".join(sorted(change._unlisted_deletes))
-    known = _without_settled(replace(change, _settled_keys=change._settled_keys | change._unlisted_deletes))
+    owner, unlisted = change.owner.text, ", ".join(sorted(change.unlisted_deletes))
+    known = _without_settled(replace(change, settled_keys=change.settled_keys | change.unlisted_deletes))
     doubt = f"{owner.capitalize()} has no override for {unlisted} now. It may not have had one before."
     if unlisted and not (known.sets or known.deletes):
         return doubt
@@ -351,9 +351,9 @@ def _is_settled(change: AlterConfig, key: str, old: ConfigValue | None) -> bool:
 
 
 def _without_settled(change: AlterConfig) -> AlterConfig:
-    sets = {key: value for key, value in change.sets.items() if key not in change._settled_keys}
+    sets = {key: value for key, value in change.sets.items() if key not in change.settled_keys}
     return replace(
-        change, sets=sets, deletes=tuple(key for key in change.deletes if key not in change._settled_keys)
+        change, sets=sets, deletes=tuple(key for key in change.deletes if key not in change.settled_keys)
     )
 
 
@@ -474,8 +474,8 @@ async def _send_request(
         results = await alter_configs(link, {resource: config_steps(change)}, validate_only=validate_only)
         return results[resource]
 
-    if change._controllers is not None:
-        return await alter_on_controllers(admin, owner.name, change._controllers, send)
+    if change.controllers is not None:
+        return await alter_on_controllers(admin, owner.name, change.controllers, send)
     if owner.kind is ConfigResourceType.BROKER and owner.name != ALL_BROKERS:
         return await admin.client.on_broker(ApiKey.INCREMENTAL_ALTER_CONFIGS, int(owner.name), send)
     return await admin.client.on_controller(send, timeout_s)
@@ -524,18 +524,18 @@ def _invalid_config_error(change: AlterConfig, reason: str) -> RequestError:
     return kafka_error(ErrorCode.INVALID_CONFIG, f"{change.owner.subject_text} not changed: {reason}.")
 
 
-def alter_config_error(change: AlterConfig, answer: ChangeResult) -> RequestError:
+def alter_config_error(change: AlterConfig, result: ChangeResult) -> RequestError:
     """Convert a failed IncrementalAlterConfigs result into a RequestError."""
     prefix = f"{change.owner.subject_text} not changed"
     message = (
-        f"{prefix}: the value is invalid{broker_message_suffix(answer)}"
-        if answer.code == ErrorCode.INVALID_CONFIG
+        f"{prefix}: the value is invalid{broker_message_suffix(result)}"
+        if result.code == ErrorCode.INVALID_CONFIG
         else None
     )
     owner = change.owner
     kind = SubjectKind.CLUSTER if owner.kind is ConfigResourceType.BROKER else owner.subject.kind
     needs = ResourcePermission(AclOperation.ALTER_CONFIGS, kind, owner.name)
-    return refusal_error(answer, prefix, message, needs=needs.text)
+    return refusal_error(result, prefix, message, needs=needs.text)
 
 
 def _diff_lines(

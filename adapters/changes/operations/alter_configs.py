@@ -120,7 +120,7 @@ class AlterConfigsOperation(Operation[AlterConfigs]):
         drafts = [draft for draft, _ in planned]
         topics = tuple(draft.change for draft in drafts if isinstance(draft.change, AlterConfig))
         names = _topic_names(topics)
-        caution = UNDO_CAUTION if any(topic._has_risky_undo for topic in topics) else ""
+        caution = UNDO_CAUTION if any(topic.has_risky_undo for topic in topics) else ""
         internal = (
             name for name, one in zip(names, drafts, strict=True) if one.impact and one.impact.is_internal
         )
@@ -134,26 +134,26 @@ class AlterConfigsOperation(Operation[AlterConfigs]):
             ),
             warnings=tuple(merged_warnings(names, [draft.warnings for draft in drafts])),
             refusals=tuple(refusal for draft in drafts for refusal in draft.refusals),
-            _is_checked=True,
-            _preconditions=tuple(fact for draft in drafts for fact in draft._preconditions),
+            is_checked=True,
+            preconditions=tuple(fact for draft in drafts for fact in draft.preconditions),
             impact=TopicImpact(
                 sum(draft.impact.partitions or 0 for draft in drafts if draft.impact is not None),
                 None,
                 is_internal=any(draft.impact is not None and draft.impact.is_internal for draft in drafts),
-                _internal_topic=next(internal, None),
+                internal_topic=next(internal, None),
             ),
         )
 
     def parameters(self, plan: ChangePlan, change: AlterConfigs) -> Mapping[str, object]:
         """Return the set and deleted configs for the audit log, with secrets hidden."""
-        old = {topic.owner.name: topic._old_values for topic in change.topics}
+        old = {topic.owner.name: topic.old_values for topic in change.topics}
         return {**_SINGLE_OPERATION.parameters(plan, change.topics[0]), "old": old}
 
-    def _changes_nothing(self, change: AlterConfigs) -> bool:
-        return all(map(_SINGLE_OPERATION._changes_nothing, change.topics))
+    def changes_nothing(self, change: AlterConfigs) -> bool:
+        return all(map(_SINGLE_OPERATION.changes_nothing, change.topics))
 
-    def _preconditions(self, change: AlterConfigs) -> Preconditions:
-        return (fact for topic in change.topics for fact in _SINGLE_OPERATION._preconditions(topic))
+    def preconditions(self, change: AlterConfigs) -> Preconditions:
+        return (fact for topic in change.topics for fact in _SINGLE_OPERATION.preconditions(topic))
 
     async def validate(self, admin: AdminClient, change: AlterConfigs, timeout_s: float) -> ChangeResult:
         """Send the request in validate-only mode. Raises RequestError if any topic is rejected."""
@@ -181,7 +181,7 @@ class AlterConfigsOperation(Operation[AlterConfigs]):
             topic.owner.name for topic, is_verified in zip(accepted, verified, strict=True) if not is_verified
         )
         confirmed = [topic for topic, is_verified in zip(accepted, verified, strict=True) if is_verified]
-        settled = sum(map(_SINGLE_OPERATION._changes_nothing, confirmed))
+        settled = sum(map(_SINGLE_OPERATION.changes_nothing, confirmed))
         done, count = len(confirmed) - settled, len(change.topics)
         text = (
             f"Changed {count if done == count else f'{done} of {count}'} topics: "

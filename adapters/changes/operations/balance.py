@@ -120,14 +120,14 @@ class BalanceDisksOperation(BalanceOperation[BalanceDisks]):
             disk_limit=change.settings.limit,
             concentration=placement.concentration,
         )
-        return await self._checked(context, draft)
+        return await self.checked(context, draft)
 
     def parameters(self, plan: ChangePlan, change: BalanceDisks) -> Mapping[str, object]:
         assert change.journal is not None
         goal = {"below": change.below, "to_brokers": change.to_brokers}
         return {**goal, **asdict(change.settings), **audit_parameters(change.journal, change.moves)}
 
-    def _preconditions(self, change: BalanceDisks) -> Preconditions:
+    def preconditions(self, change: BalanceDisks) -> Preconditions:
         async def require_moves(admin: AdminClient) -> None:
             if not before:
                 raise NothingToDoError("Nothing was changed: the plan has no moves.")
@@ -174,7 +174,7 @@ async def _plan_placement(context: PlanContext, change: BalanceDisks) -> Placeme
 async def _check_unfinished_run(change: BalanceDisks) -> Findings:
     """Refuse a second balance if the cluster has an unfinished one."""
     assert change.journal is not None
-    other = await asyncio.to_thread(find_journal, change.journal.state_folder, change.journal.cluster_id)
+    other = await asyncio.to_thread(find_journal, change.journal.state_directory, change.journal.cluster_id)
     return (), (
         GuardRefusal(GuardName.UNFINISHED_BALANCE, str(unfinished_run_error(other))),
     ) if other else ()

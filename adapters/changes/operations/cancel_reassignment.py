@@ -152,9 +152,9 @@ class CancelReassignmentOperation(Operation[CancelReassignment]):
                 *_throttle_warnings(involved, throttled),
             ),
         )
-        return await self._checked(context, draft)
+        return await self.checked(context, draft)
 
-    def _preconditions(self, change: CancelReassignment) -> Preconditions:
+    def preconditions(self, change: CancelReassignment) -> Preconditions:
         check = partial(check_cancellation, is_overridden=change.allows_unclean)
         yield safeguard("in-sync replicas", lambda admin: check(admin, _originals(change.moves)))
 

@@ -69,8 +69,8 @@ class CreateTopicOperation(Operation[CreateTopic]):
     reads_snapshot = True
     fields = CREATE_FIELDS
     supports_validation = True
-    _overlaps_checks = True
-    _spends_quota = True
+    overlaps_checks = True
+    spends_quota = True
 
     def build_change(self, values: Values) -> CreateTopic:
         return topic_from_values(values)
@@ -128,7 +128,7 @@ class CreateTopicOperation(Operation[CreateTopic]):
             "assignment": None if change.assignment is None else format_assignment(change.assignment),
         }
 
-    def _preconditions(self, change: CreateTopic) -> Preconditions:
+    def preconditions(self, change: CreateTopic) -> Preconditions:
         async def require_free_name(admin: AdminClient) -> None:
             with suppress(AuthorizationError):  # Without Describe, the check is left to the controller.
                 if await admin.topic(change.name) is not None:
@@ -143,10 +143,10 @@ class CreateTopicOperation(Operation[CreateTopic]):
             raise _request_error(change, result)
         return result
 
-    def _new_partitions(self, plan: ChangePlan, change: CreateTopic) -> int | None:
+    def new_partitions(self, plan: ChangePlan, change: CreateTopic) -> int | None:
         return plan.impact.partitions if plan.impact else None
 
-    def _with_one_partition(
+    def with_one_partition(
         self, plan: ChangePlan, change: CreateTopic, doubt: Callable[[Sequence[int]], int]
     ) -> CreateTopic:
         if change.assignment is not None:
@@ -164,7 +164,7 @@ class CreateTopicOperation(Operation[CreateTopic]):
     async def apply(self, context: ApplyContext, plan: ChangePlan, change: CreateTopic) -> ChangeEvidence:
         context.report_sent(plan)
         send = partial(context.admin.create, change, validate_only=False, timeout_s=context.timeout_s)
-        result, lost = await context.await_result(context._quota.send(change.name, send))
+        result, lost = await context.await_result(context.quota.send(change.name, send))
         if result is not None and result.code:
             raise _request_error(change, result)
         topic_id = result.topic_id if result is not None else None

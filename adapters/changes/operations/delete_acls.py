@@ -92,7 +92,7 @@ class DeleteAclsOperation(AclChangeOperation[DeleteAcls]):
             facts=acl_diff_lines(found, "-"),
         )
 
-    def _preconditions(self, change: DeleteAcls) -> Preconditions:
+    def preconditions(self, change: DeleteAcls) -> Preconditions:
         yield Precondition("ACLs", change.entries, fetch_current_acls, partial(_check_acls_exist, change))
 
     async def send(self, link: Link, entries: Sequence[AclEntry]) -> Sequence[object]:

@@ -51,7 +51,7 @@ class DeleteGroup(Change):
     group: str
     topics: tuple[str, ...] = ()
     """The topics on which the group has committed offsets. Set during planning."""
-    _group: CurrentGroup | Unknown = field(default=UNKNOWN, compare=False, repr=False)
+    coordinator_state: CurrentGroup | Unknown = field(default=UNKNOWN, compare=False, repr=False)
 
 
 class DeleteGroupOperation(Operation[DeleteGroup]):
@@ -91,9 +91,9 @@ class DeleteGroupOperation(Operation[DeleteGroup]):
     def parameters(self, plan: ChangePlan, change: DeleteGroup) -> Mapping[str, object]:
         return {"facts": list(plan.facts)}
 
-    def _preconditions(self, change: DeleteGroup) -> Preconditions:
+    def preconditions(self, change: DeleteGroup) -> Preconditions:
         read = partial(require_group, name=change.group)
-        yield Precondition("group", change._group, read, partial(reject_changed_group, change))
+        yield Precondition("group", change.coordinator_state, read, partial(reject_changed_group, change))
 
     async def apply(self, context: ApplyContext, plan: ChangePlan, change: DeleteGroup) -> ChangeEvidence:
         context.report_sent(plan)
@@ -112,7 +112,7 @@ async def draft_deletion(admin: AdminClient, change: DeleteGroup, state: Current
     elif await may_have_hidden_offsets(admin, state):
         summary += ", along with any offsets on topics that you are not authorized to describe"
     return PlanDraft(
-        replace(change, topics=topics, _group=state),
+        replace(change, topics=topics, coordinator_state=state),
         request=f"DeleteGroups: {change.group}",
         undo=_undo_text(state),
         warnings=await overwrite_warnings(admin, state, topics),

@@ -105,7 +105,7 @@ class DeleteGroupOffsetsOperation(OffsetsOperation[DeleteGroupOffsets]):
             text = f"{prefix}: it has no offsets for {', '.join(change.topics)}."
             raise RequestError(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "NOT_FOUND", text)
         change = replace(
-            change, offsets=chosen, is_share_group=share_groups.is_share_group(state), _group=state
+            change, offsets=chosen, is_share_group=share_groups.is_share_group(state), coordinator_state=state
         )
         draft = PlanDraft(
             change,
@@ -117,9 +117,9 @@ class DeleteGroupOffsetsOperation(OffsetsOperation[DeleteGroupOffsets]):
             if change.is_share_group
             else await overwrite_warnings(context.admin, state, change.topics),
             receiver=state.coordinator_text,
-            _preconditions=(self._offsets_as_planned(change, state),),
+            preconditions=(self._offsets_as_planned(change, state),),
         )
-        return await self._checked(context, draft)
+        return await self.checked(context, draft)
 
     def _api_for(self, change: DeleteGroupOffsets) -> ApiKey:
         return ApiKey.DELETE_SHARE_GROUP_OFFSETS if change.is_share_group else self.api
@@ -127,9 +127,11 @@ class DeleteGroupOffsetsOperation(OffsetsOperation[DeleteGroupOffsets]):
     def parameters(self, plan: ChangePlan, change: DeleteGroupOffsets) -> Mapping[str, object]:
         return {"topics": list(change.topics), "offsets": [list(entry) for entry in change.offsets]}
 
-    def _preconditions(self, change: DeleteGroupOffsets) -> Preconditions:
+    def preconditions(self, change: DeleteGroupOffsets) -> Preconditions:
         check = partial(_check_topics_not_consumed, change=change, prefix=self.not_done_text(change))
-        yield Precondition("group", change._group, partial(require_group, name=change.group), check)
+        yield Precondition(
+            "group", change.coordinator_state, partial(require_group, name=change.group), check
+        )
 
     def topics(self, change: DeleteGroupOffsets) -> Collection[str]:
         return change.topics

@@ -110,12 +110,12 @@ class DeleteGroupsOperation(Operation[DeleteGroups]):
     def parameters(self, plan: ChangePlan, change: DeleteGroups) -> Mapping[str, object]:
         return {"facts": list(plan.facts)}
 
-    def _preconditions(self, change: DeleteGroups) -> Preconditions:
+    def preconditions(self, change: DeleteGroups) -> Preconditions:
         def check(states: list[CurrentGroup]) -> None:
             for deletion, state in zip(change.groups, states, strict=True):
                 reject_changed_group(deletion, state)
 
-        seen = [one._group for one in change.groups if one._group is not UNKNOWN]
+        seen = [one.coordinator_state for one in change.groups if one.coordinator_state is not UNKNOWN]
         yield Precondition("group", seen, partial(require_groups, names=change.names), check)
 
     async def apply(self, context: ApplyContext, plan: ChangePlan, change: DeleteGroups) -> ChangeEvidence:

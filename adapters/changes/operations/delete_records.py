@@ -16,7 +16,7 @@ from ktui._adapters.changes.change import (
     SubjectKind,
 )
 from ktui._adapters.changes.disputes import still_undisputed
-from ktui._adapters.changes.evidence import ChangeEvidence, _with_outcome
+from ktui._adapters.changes.evidence import ChangeEvidence, with_outcome
 from ktui._adapters.changes.groups.readers import read_record_use
 from ktui._adapters.changes.mistaken_timestamps import reject_timestamp_offset
 from ktui._adapters.changes.offsets_at_time import require_offsets_at_time
@@ -191,7 +191,7 @@ class DeleteRecordsOperation(Operation[DeleteRecords]):
             ),
             impact=TopicImpact(len(topic.partitions), None, topic_id=topic.id, is_internal=topic.is_internal),
             refusals=remote_metadata_refusals(topic.name, is_overridden=change.ignores_tiered_storage),
-            _preconditions=(still_undisputed(topic.name, topic.id), *no_new_losses),
+            preconditions=(still_undisputed(topic.name, topic.id), *no_new_losses),
         )
 
     def parameters(self, plan: ChangePlan, change: DeleteRecords) -> Mapping[str, object]:
@@ -201,7 +201,7 @@ class DeleteRecordsOperation(Operation[DeleteRecords]):
             "before": {str(index): offset for index, offset in sorted(change.before.items())},
         }
 
-    def _preconditions(self, change: DeleteRecords) -> Preconditions:
+    def preconditions(self, change: DeleteRecords) -> Preconditions:
         async def read(admin: AdminClient) -> Mapping[int, int]:
             topic = await require_topic(admin, change.topic, change.topic_id)
             bounds = await _read_bounds(admin, replace(change, partitions=tuple(change.before)), topic)
@@ -271,7 +271,7 @@ def _build_evidence(change: DeleteRecords, results: _PartitionResults, lost: str
         if not done and rejected:
             raise _request_error(change, next(iter(rejected.values())))
         if not done:
-            raise _with_outcome(
+            raise with_outcome(
                 NoResponseError(f"{change.topic} was not changed. Partition {index} failed: {reason}.")
             )
         return ChangeEvidence(
@@ -306,9 +306,9 @@ async def _read_bounds(admin: AdminClient, change: DeleteRecords, topic: TopicDe
     ranges = all_values(await admin.client.offset_ranges(partitions, leaders))
     at_time: Mapping[TopicPartition, int] = {}
     if change.time_ms is not None:
-        undone = f"{change.topic} was not changed"
+        not_done = f"{change.topic} was not changed"
         at_time = await require_offsets_at_time(
-            admin.client, [topic], ranges, change.time_ms, undone, deletes_earlier=True
+            admin.client, [topic], ranges, change.time_ms, not_done, deletes_earlier=True
         )
     bounds: _Bounds = {}
     for key in sorted(ranges):

@@ -126,9 +126,9 @@ class DeleteSchemaOperation(SchemaOperation[DeleteSchema]):
 
     def command_args(self, change: DeleteSchema) -> tuple[str, ...]:
         version = () if change.version is None else (str(change.version),)
-        for_good = ("--permanent",) if change.for_good else ()
+        permanently = ("--permanent",) if change.for_good else ()
         confirmed = ("--confirm", change.subject, "--schema-registry", change.registry.url)
-        return ("schema", "delete", Positional(change.subject), *version, *for_good, *confirmed)
+        return ("schema", "delete", Positional(change.subject), *version, *permanently, *confirmed)
 
     async def plan(self, context: PlanContext, change: DeleteSchema) -> PlanDraft:
         prefix = f"{change.text} was not deleted"
@@ -168,18 +168,18 @@ class DeleteSchemaOperation(SchemaOperation[DeleteSchema]):
             else "Register the same schema again. It will get the same ID.",
             facts=(f"{change.subject}   {plural(len(versions), 'version')} {format_ranges(versions)}",),
             warnings=(*warnings, *alias_warnings),
-            _preconditions=(_unreferenced(change, versions, unknown_to_none(referrer)),),
+            preconditions=(_unreferenced(change, versions, unknown_to_none(referrer)),),
         )
-        return await self._checked(context, draft)
+        return await self.checked(context, draft)
 
-    def _preconditions(self, change: DeleteSchema) -> Preconditions:
+    def preconditions(self, change: DeleteSchema) -> Preconditions:
         not_done = f"{change.text} was not deleted"
         yield unchanged("versions", change.numbers, lambda _: change.affected_versions(), not_done)
 
     async def apply(self, context: ApplyContext, plan: ChangePlan, change: DeleteSchema) -> ChangeEvidence:
         active = await call_registry(partial(change.remaining_versions, with_deleted=False))
         context.report_sent(plan)
-        deleted, lost = await _send_delete(context, change, for_good=False) if active else ((), None)
+        deleted, lost = await _send_delete(context, change, is_permanent=False) if active else ((), None)
         no_versions: tuple[int, ...] = ()
         if change.for_good and lost is not None:
             is_deleted = await context.wait_for_proof(
@@ -190,7 +190,7 @@ class DeleteSchemaOperation(SchemaOperation[DeleteSchema]):
             lost = None if is_deleted else lost
         if change.for_good and lost is None:
             try:
-                _, lost = await _send_delete(context, change, for_good=True)
+                _, lost = await _send_delete(context, change, is_permanent=True)
             except AdapterError as error:
                 if not active:
                     raise
@@ -198,7 +198,7 @@ class DeleteSchemaOperation(SchemaOperation[DeleteSchema]):
                     f"{change.text} was soft-deleted, but permanent deletion failed: {error}", is_whole=False
                 )
 
-        for_good = " permanently" if change.for_good else ""
+        permanently = " permanently" if change.for_good else ""
         unplanned = sorted({*deleted} - {*(change.numbers or deleted)})
         return ChangeEvidence(
             lost,
@@ -208,9 +208,9 @@ class DeleteSchemaOperation(SchemaOperation[DeleteSchema]):
                     lambda: call_registry(partial(change.remaining_versions, with_deleted=change.for_good)),
                 )
             ),
-            done=f"Deleted {change.text}{for_good}.",
-            unknown=f"It is unknown whether {change.text} was deleted{for_good}.",
-            unconfirmed=f"The registry accepted the request, but has not yet deleted {change.text}{for_good}.",
+            done=f"Deleted {change.text}{permanently}.",
+            unknown=f"It is unknown whether {change.text} was deleted{permanently}.",
+            unconfirmed=f"The registry accepted the request, but has not yet deleted {change.text}{permanently}.",
             notes=(f"Versions registered during the deletion were also deleted: {format_ranges(unplanned)}.",)
             if unplanned
             else (),
@@ -250,10 +250,10 @@ def _unreferenced(change: DeleteSchema, versions: Sequence[int], seen: object) -
 
 
 async def _send_delete(
-    context: ApplyContext, change: DeleteSchema, *, for_good: bool
+    context: ApplyContext, change: DeleteSchema, *, is_permanent: bool
 ) -> tuple[tuple[int, ...], str | None]:
     """Send one delete request, and return the deleted versions and the reason if the response was lost."""
-    send = partial(change.registry.delete, change.subject, change.version, for_good=for_good)
+    send = partial(change.registry.delete, change.subject, change.version, for_good=is_permanent)
     try:
         deleted, lost = await context.await_response(call_registry(send))
     except NotInRegistryError:

@@ -85,7 +85,7 @@ class DeleteTopicOperation(Operation[DeleteTopic]):
 
     def command_args(self, change: DeleteTopic) -> tuple[str, ...]:
         override = (OVERRIDE.option,) if change.ignores_tiered_storage else ()
-        dispute = (IGNORE_DISPUTE,) if change._ignores_dispute else ()
+        dispute = (IGNORE_DISPUTE,) if change.ignores_dispute else ()
         options = (*override, *dispute, *backup_args(change), "--confirm", change.name)
         return ("topic", "delete", Positional(change.name), *options)
 
@@ -140,13 +140,13 @@ class DeleteTopicOperation(Operation[DeleteTopic]):
             ),
             definitions=(definition,),
             refusals=remote_metadata_refusals(topic.name, is_overridden=change.ignores_tiered_storage),
-            _preconditions=no_new_consumers,
+            preconditions=no_new_consumers,
         )
         if change.backup_directory is not None:  # The backup has its own check for new records.
             return _with_backup(context, draft, topic, change.backup_directory)
         return await _expecting_no_writes(context, draft, topic, ranges)
 
-    async def _refreshed(self, admin: AdminClient, plan: ChangePlan) -> ChangePlan:
+    async def refreshed(self, admin: AdminClient, plan: ChangePlan) -> ChangePlan:
         current = await gather_all(_current_definition(admin, one) for one in plan.definitions)
         return replace(plan, definitions=tuple(current))
 
@@ -158,7 +158,7 @@ class DeleteTopicOperation(Operation[DeleteTopic]):
             "replication_factor": plan.impact.replication_factor,
             "size_bytes": plan.impact.size_bytes,
             **backup_parameters([change]),
-            **({"ignore_disputed_metadata": True} if change._ignores_dispute else {}),
+            **({"ignore_disputed_metadata": True} if change.ignores_dispute else {}),
         }
 
     async def apply(self, context: ApplyContext, plan: ChangePlan, change: DeleteTopic) -> ChangeEvidence:
@@ -181,7 +181,7 @@ def _undo_text(context: PlanContext, definition: TopicDefinition) -> str:
 
 def _has_thorough_check(change: DeleteTopic) -> bool:
     """Return whether a thorough check may follow a prompt. It would take a doubt that the plan missed for a new one."""
-    return not change._skips_prompt and change.backup_directory is None
+    return not change.skips_prompt and change.backup_directory is None
 
 
 async def _known_ranges(admin: AdminClient, topic: TopicDescription, timeout_s: float) -> _Ranges:
@@ -204,7 +204,7 @@ async def _expecting_no_writes(
         may_grow = written.was_within(_REMEMBERED_S) or (
             last_ms is None and await _is_written(context, topic, now_ms)
         )
-        impact = replace(impact, _is_written=may_grow)
+        impact = replace(impact, is_written=may_grow)
     looks_idle = not (may_grow or impact.offsets is None)
 
     async def read(admin: AdminClient) -> _Ranges:
@@ -212,7 +212,7 @@ async def _expecting_no_writes(
         is_thorough = bool(seen) and not may_grow and _has_thorough_check(change)
         now = await topic_to_delete(admin, change, is_thorough=is_thorough)
         doubt = now._doubt
-        if doubt and not doubt.is_covered_by(topic._doubt) and looks_idle and not change._ignores_dispute:
+        if doubt and not doubt.is_covered_by(topic._doubt) and looks_idle and not change.ignores_dispute:
             raise unreadable_error(f"the records of {topic.name}", doubt.reason)
         return await _known_ranges(admin, now, context.target.timeout_s)
 
@@ -229,7 +229,7 @@ async def _expecting_no_writes(
                 raise outdated_plan_error(f"partition {index} of {topic.name} has turned out to hold records")
 
     records = Precondition("records", seen, read, check, is_advisory=True, guards_records=True)
-    return replace(draft, impact=impact, _preconditions=(records, *draft._preconditions))
+    return replace(draft, impact=impact, preconditions=(records, *draft.preconditions))
 
 
 async def _current_definition(admin: AdminClient, planned: TopicDefinition) -> TopicDefinition:
@@ -315,8 +315,8 @@ async def send_deletion(
     send = partial(context.admin.delete, change, timeout_s=context.timeout_s)
     # A deletion's backup has a stricter check. Without one, the topic must still be the same, and undisputed.
     still_same = partial(topic_to_delete, context.admin, change, is_thorough=False)
-    context._quota.last_checks.setdefault(change.name, still_same)
-    result, lost = await context.await_result(context._quota.send(change.name, send))
+    context.quota.last_checks.setdefault(change.name, still_same)
+    result, lost = await context.await_result(context.quota.send(change.name, send))
     if result is not None and result.code:
         raise await _request_error(context.admin, change, result)
     if lost is None:

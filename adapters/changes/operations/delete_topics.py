@@ -115,19 +115,19 @@ class DeleteTopicsOperation(Operation[DeleteTopics]):
                 None,
                 size_bytes=sum(known) if len(known) == len(sizes) else None,
                 is_internal=any(impact.is_internal for impact in impacts),
-                _internal_topic=next(internal, None),
+                internal_topic=next(internal, None),
             ),
             definitions=tuple(definition for draft in drafts for definition in draft.definitions),
             refusals=tuple(refusal for draft in drafts for refusal in draft.refusals),
-            _preconditions=tuple(
+            preconditions=tuple(
                 replace(fact, topic=name)
                 for name, draft in zip(names, drafts, strict=True)
-                for fact in draft._preconditions
+                for fact in draft.preconditions
             ),
         )
 
-    async def _refreshed(self, admin: AdminClient, plan: ChangePlan) -> ChangePlan:
-        return await _SINGLE_OPERATION._refreshed(admin, plan)
+    async def refreshed(self, admin: AdminClient, plan: ChangePlan) -> ChangePlan:
+        return await _SINGLE_OPERATION.refreshed(admin, plan)
 
     def parameters(self, plan: ChangePlan, change: DeleteTopics) -> Mapping[str, object]:
         return {
@@ -137,7 +137,7 @@ class DeleteTopicsOperation(Operation[DeleteTopics]):
             **backup_parameters(change.topics),
         }
 
-    def _preconditions(self, change: DeleteTopics) -> Preconditions:
+    def preconditions(self, change: DeleteTopics) -> Preconditions:
         for one in change.topics:
             read = partial(require_topic, name=one.name, topic_id=one.topic_id)
             yield Precondition("topic", one.topic_id, read, topic=one.name)
@@ -157,7 +157,7 @@ def write_warnings(impact: TopicImpact, now: float) -> Iterator[str]:
     """Yield a warning unless the topic is known to be empty, or to have had no writes for a day."""
     if impact.is_empty:
         return
-    if impact._is_written:
+    if impact.is_written:
         yield "Records were written within the last few minutes."
     elif impact.last_write_ms is None:
         yield "The time of the last write is unknown, so producers may still be active."

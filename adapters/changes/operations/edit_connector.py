@@ -119,11 +119,11 @@ class EditConnectorOperation(RunningOperation[EditConnector]):
                 steps.append(f"set {name} back to its previous value (secret, not shown)")
         return "; ".join(steps) + "."
 
-    def _preconditions(self, change: EditConnector) -> Preconditions:
+    def preconditions(self, change: EditConnector) -> Preconditions:
         async def read(_: AdminClient) -> ConfigSecrets:
             return (await change.worker.configuration(change.connector)).values
 
-        yield from super()._preconditions(change)
+        yield from super().preconditions(change)
         yield unchanged("configuration", change.before.values, read, self.not_done_text(change))
 
     def body(self, change: EditConnector) -> Secret:

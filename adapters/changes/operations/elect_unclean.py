@@ -138,7 +138,7 @@ class ElectUncleanOperation(Operation[ElectUnclean]):
         """Return the forecast for the audit log, because the lost offsets cannot be determined later."""
         return {"partitions": forecast_documents(change)}
 
-    def _preconditions(self, change: ElectUnclean) -> Preconditions:
+    def preconditions(self, change: ElectUnclean) -> Preconditions:
         async def read(admin: AdminClient) -> dict[int, OfflinePartition]:
             topic = await require_topic(admin, change.topic, change.topic_id)
             return {
@@ -166,8 +166,8 @@ class ElectUncleanOperation(Operation[ElectUnclean]):
         rejected = {index: result for (_, index), result in (results or {}).items() if result.code}
         accepted = [index for index in change.partitions if index not in rejected]
         if not accepted:
-            undone = f"No leader was elected for {change.topic}"
-            raise refusal_error(next(iter(rejected.values())), undone, needs="Alter on Cluster")
+            not_done = f"No leader was elected for {change.topic}"
+            raise refusal_error(next(iter(rejected.values())), not_done, needs="Alter on Cluster")
         if lost is None:
             context.report_waiting("Election accepted. Waiting for the brokers to report the new leaders.")
         leaders = await context.patience.poll_until(

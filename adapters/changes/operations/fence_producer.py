@@ -25,7 +25,7 @@ from ktui._adapters.changes.change import (
     PermissionTemplate,
     SubjectKind,
 )
-from ktui._adapters.changes.evidence import ChangeEvidence, Proof, _with_outcome
+from ktui._adapters.changes.evidence import ChangeEvidence, Proof, with_outcome
 from ktui._adapters.changes.operation import ApplyContext, Operation, PlanContext
 from ktui._adapters.changes.optional_reads import UNKNOWN, best_effort
 from ktui._adapters.changes.plan import ChangePlan, PlanDraft
@@ -132,7 +132,7 @@ class FenceProducerOperation(Operation[FenceProducer]):
             facts=tuple(_plan_lines(transaction)),
             warnings=tuple(_plan_warnings(transaction, offline)),
         )
-        return await self._checked(context, draft)
+        return await self.checked(context, draft)
 
     def parameters(self, plan: ChangePlan, change: FenceProducer) -> Mapping[str, object]:
         planned = _planned(change)
@@ -143,7 +143,7 @@ class FenceProducerOperation(Operation[FenceProducer]):
             "partitions": [f"{topic}-{index}" for topic, index in sorted(planned.partitions)],
         }
 
-    def _preconditions(self, change: FenceProducer) -> Preconditions:
+    def preconditions(self, change: FenceProducer) -> Preconditions:
         async def read(admin: AdminClient) -> Transaction:
             return (await _find_transaction(admin, change, [change.coordinator]))[1]
 
@@ -215,7 +215,7 @@ class _FenceAttempts:
                 await best_effort(self.read_is_fenced())
                 return False
             if not self._may_be_applied and code not in _INCONCLUSIVE:
-                raise _with_outcome(
+                raise with_outcome(
                     error, f"{self.change.transactional_id} was not fenced: {error}"
                 ) from error
             self.lost = f"The coordinator did not confirm the new producer epoch ({error})."
@@ -328,15 +328,13 @@ async def _find_transaction(
         raise kafka_error(code, f"{prefix}: no such transactional ID exists.")
     for error in results.values():
         if isinstance(error, NotSupportedError):
-            raise _with_outcome(
-                error, f"{prefix}: looking up a transactional ID requires Kafka 3.0 or later."
-            )
+            raise with_outcome(error, f"{prefix}: looking up a transactional ID requires Kafka 3.0 or later.")
         if isinstance(error, AuthorizationError | WrongClusterError):
-            raise _with_outcome(error, f"{prefix}: {error}")
+            raise with_outcome(error, f"{prefix}: {error}")
     for broker, error in results.items():
         if not (isinstance(error, RequestError) and error.code == ErrorCode.NOT_COORDINATOR):
             text = f"{prefix}: broker {broker} may be its coordinator, but did not report it: {error}"
-            raise _with_outcome(NoResponseError(text))
+            raise with_outcome(NoResponseError(text))
     text = f"{prefix}: no such transactional ID exists, or its coordinator is down or has just moved."
     raise kafka_error(code, text)
 

@@ -64,7 +64,7 @@ class FinalizeUpgrade(Change):
     """The levels to raise, which planning fills in."""
     brokers: tuple[str, ...] = ()
     """The names of the brokers that responded during planning."""
-    _blockers: Sequence[str] = ()
+    blockers: Sequence[str] = ()
 
 
 class FinalizeUpgradeOperation(Operation[FinalizeUpgrade]):
@@ -134,7 +134,7 @@ class FinalizeUpgradeOperation(Operation[FinalizeUpgrade]):
             self._raise_if_refused(change, await _send(admin, change, target.timeout_s, validate_only=True))
         undo = _undo_text(change, partial(format_kafka_command, target=target))
         draft = PlanDraft(
-            replace(change, _blockers=tuple(blockers)),
+            replace(change, blockers=tuple(blockers)),
             request=f"UpdateFeatures: {', '.join(f'{name}={level}' for name, _, level in updates)}",
             undo=undo,
             facts=tuple(
@@ -142,13 +142,13 @@ class FinalizeUpgradeOperation(Operation[FinalizeUpgrade]):
             ),
             warnings=(*warnings, undo),
         )
-        return await self._checked(context, draft)
+        return await self.checked(context, draft)
 
     def parameters(self, plan: ChangePlan, change: FinalizeUpgrade) -> Mapping[str, object]:
         features = {name: {"from": before, "to": after} for name, before, after in change.updates}
         return {"release_version": change.release_version, "features": features}
 
-    def _preconditions(self, change: FinalizeUpgrade) -> Preconditions:
+    def preconditions(self, change: FinalizeUpgrade) -> Preconditions:
         async def read(admin: AdminClient) -> Sequence[str]:
             facts = await NodeReader(admin.client, admin.controller_client).read()
             blockers, _ = _objections(facts, change, lambda arguments: suggest(*arguments))
@@ -158,7 +158,7 @@ class FinalizeUpgradeOperation(Operation[FinalizeUpgrade]):
             return [f"{self.not_done_text(change)}: {blocker}" for blocker in blockers]
 
         refuse = partial(GuardRefusal, GuardName.UPGRADE_BLOCKER)
-        yield Precondition("blockers", change._blockers, read, lambda found: ((), tuple(map(refuse, found))))
+        yield Precondition("blockers", change.blockers, read, lambda found: ((), tuple(map(refuse, found))))
 
     async def apply(self, context: ApplyContext, plan: ChangePlan, change: FinalizeUpgrade) -> ChangeEvidence:
         context.report_sent(plan)

@@ -185,12 +185,12 @@ class Produce(Change):
     """The partitions of the topic's keys, if planning sampled them."""
     ignores_tiered_storage: bool = False
     """Whether the topic may be the index of tiered storage."""
-    _writer: Awaitable[TopicWriter] | None = field(compare=False, default=None, kw_only=True)
+    writer: Awaitable[TopicWriter] | None = field(compare=False, default=None, kw_only=True)
     """The writer, if `starting_writer` has requested its producer ID ahead of time."""
-    _typed_key: bytes | None = field(compare=False, default=None, kw_only=True, repr=False)
+    typed_key: bytes | None = field(compare=False, default=None, kw_only=True, repr=False)
     """The key of every record, if the user typed it and no schema encodes it."""
-    _key_warning: str = field(compare=False, default="", kw_only=True)
-    """Set by planning if `_typed_key` does not have the format of the topic's keys."""
+    key_warning: str = field(compare=False, default="", kw_only=True)
+    """Set by planning if `typed_key` does not have the format of the topic's keys."""
 
 
 class ProduceOperation(Operation[Produce]):
@@ -204,8 +204,8 @@ class ProduceOperation(Operation[Produce]):
         ),
     )
     done = "written to"
-    _overlaps_checks = True
-    _plans_from_brokers = False
+    overlaps_checks = True
+    plans_from_brokers = False
     fields = (
         Field("topic", "Topic", metavar="TOPIC", is_needed=True, is_here=True),
         KEY,
@@ -236,7 +236,7 @@ class ProduceOperation(Operation[Produce]):
             partitioner = None if placement is None else placement.resolve(AUTO)
         key_warnings = () if placement is None else tuple(placement.warnings(change.partitioner))
         if key_warning := await _check_key_format(context, change, topic, placement):
-            change, key_warnings = replace(change, _key_warning=key_warning), (key_warning, *key_warnings)
+            change, key_warnings = replace(change, key_warning=key_warning), (key_warning, *key_warnings)
         leaderless = len(topic.leaderless)
         warning = (
             f"{leaderless} of {counted(len(topic.partitions), 'partition')} {'is' if leaderless == 1 else 'are'} "
@@ -260,7 +260,7 @@ class ProduceOperation(Operation[Produce]):
     def parameters(self, plan: ChangePlan, change: Produce) -> Mapping[str, object]:
         return {"origin": change.origin}
 
-    def _preconditions(self, change: Produce) -> Preconditions:
+    def preconditions(self, change: Produce) -> Preconditions:
         def check(topic: TopicDescription) -> None:
             if change.seen is not None and topic.id != change.seen.id:
                 text = f"Topic {change.topic} has been deleted and recreated since the plan was made."
@@ -277,7 +277,7 @@ class ProduceOperation(Operation[Produce]):
         return f"Interrupted. {_written_count_text(change.tally)} to {change.topic}{unknown}."
 
     async def apply(self, context: ApplyContext, plan: ChangePlan, change: Produce) -> ChangeEvidence:
-        writer = await (change._writer or _create_writer(context.admin, change))
+        writer = await (change.writer or _create_writer(context.admin, change))
         try:
             await writer.start()
             context.report_sent(plan)
@@ -317,7 +317,7 @@ def starting_writer(admin: AdminClient, plan: ChangePlan) -> Iterator[ChangePlan
         yield plan
         return
     with _in_background(start()) as started:
-        yield replace(plan, change=replace(change, _writer=started))
+        yield replace(plan, change=replace(change, writer=started))
 
 
 async def _create_writer(admin: AdminClient, change: Produce) -> TopicWriter:
@@ -351,13 +351,13 @@ async def _check_key_format(
 
     Only a number is worth an extra sample, because ktui displays Long keys as numbers.
     """
-    if not change._typed_key or not change._typed_key.removeprefix(b"-").isdigit():
+    if not change.typed_key or not change.typed_key.removeprefix(b"-").isdigit():
         return ""
     with optional_reads_timeout(0):  # A hung broker must not delay the write by the whole --timeout.
         placement = placement or await sample_key_placement(
             context.admin, topic, is_compacted=None, within_s=BEST_EFFORT_TIMEOUT_S
         )
-    return placement._text_key_warning()
+    return placement.text_key_warning()
 
 
 async def _write_records(change: Produce, writer: TopicWriter, limit: SizeLimit) -> None:

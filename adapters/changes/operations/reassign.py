@@ -258,11 +258,11 @@ class ReassignOperation(Operation[Reassign]):
                 *_down_broker_warnings(change, down),
                 *await _check_throttles(context, change, rates, unknown_to_none(running) or {}),
             ),
-            _preconditions=(replace(min_isr, seen=((), refusals)),),
+            preconditions=(replace(min_isr, seen=((), refusals)),),
             disks=() if change.placement is None else change.placement.brokers,
             concentration=None if change.placement is None else change.placement.concentration,
         )
-        return await self._checked(context, draft)
+        return await self.checked(context, draft)
 
     def parameters(self, plan: ChangePlan, change: Reassign) -> Mapping[str, object]:
         listed = list(change.moves.items())[:MAX_REASSIGNED_PARTITIONS]
@@ -276,7 +276,7 @@ class ReassignOperation(Operation[Reassign]):
         run = {"run": change.journal.run_id, "partitions": len(change.moves)}
         return {**parameters, **run, "moves_per_broker": change.moves_per_broker}
 
-    def _preconditions(self, change: Reassign) -> Preconditions:
+    def preconditions(self, change: Reassign) -> Preconditions:
         if change.before is not None:
             yield Precondition(
                 "replicas", change.before, partial(check_replicas_unchanged, planned=change.before)
@@ -558,10 +558,10 @@ def _plan_warnings(
     mode: Mode | None,
 ) -> Iterator[str]:
     """Warn about unthrottled copying, fewer replicas and running reassignments that will be replaced."""
-    copies = sum(len(set(new) - set(current[key])) for key, new in change.moves.items())
-    if copies and change.throttle is None:
+    replicas = sum(len(set(new) - set(current[key])) for key, new in change.moves.items())
+    if replicas and change.throttle is None:
         yield (
-            f"{counted(copies, 'replica')} will be copied at full speed. Set a throttle to leave bandwidth for "
+            f"{counted(replicas, 'replica')} will be copied at full speed. Set a throttle to leave bandwidth for "
             "clients."
         )
     if change.moves_per_broker is not None:

@@ -116,7 +116,7 @@ class RemoveVoterOperation(VoterOperation[RemoveVoter]):
                 *await _broker_warnings(context, remaining),
             ),
         )
-        return await self._checked(context, draft)
+        return await self.checked(context, draft)
 
     async def apply(self, context: ApplyContext, plan: ChangePlan, change: RemoveVoter) -> ChangeEvidence:
         assert change.directory_id is not None

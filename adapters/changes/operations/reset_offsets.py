@@ -144,7 +144,7 @@ class ResetOffsetsOperation(OffsetsOperation[ResetOffsets]):
         prefix = f"{change.group} was not changed"
         state = await _describe_group(context.admin, change)
         _check_group(change, state)
-        change = replace(change, is_share_group=share_groups.is_share_group(state), _group=state)
+        change = replace(change, is_share_group=share_groups.is_share_group(state), coordinator_state=state)
         known = () if change.only else await share_groups.known_partitions(context.admin, state)
         topics = await _describe_topics(context.admin, change, known)
         keys, warnings = _select_partitions(change, known, topics)
@@ -178,13 +178,13 @@ class ResetOffsetsOperation(OffsetsOperation[ResetOffsets]):
             warnings=(*leading, *skipped, *about_clients, *warnings, *targets.warnings),
             facts=tuple(_plan_lines(change.moves, targets.ends, len(targets.offsets), unread)),
             receiver=state.coordinator_text,
-            _preconditions=(self._offsets_as_planned(change, state), _targets_in_range(change)),
+            preconditions=(self._offsets_as_planned(change, state), _targets_in_range(change)),
         )
 
-    def _changes_nothing(self, change: ResetOffsets) -> bool:
+    def changes_nothing(self, change: ResetOffsets) -> bool:
         return not change.moves
 
-    async def _refreshed(self, admin: AdminClient, plan: ChangePlan) -> ChangePlan:
+    async def refreshed(self, admin: AdminClient, plan: ChangePlan) -> ChangePlan:
         """Follow the log start offsets in a reset to earliest, because retention keeps moving them."""
         change = plan.change
         assert isinstance(change, ResetOffsets)
@@ -196,8 +196,8 @@ class ResetOffsetsOperation(OffsetsOperation[ResetOffsets]):
             replace(one, after=max(one.after, starts.get((one.topic, one.index), 0))) for one in change.moves
         )
         change = replace(change, moves=tuple(moves))
-        facts = tuple(fact for fact in plan._preconditions if fact.name != in_range.name)
-        return replace(plan, change=change, _preconditions=facts)
+        facts = tuple(fact for fact in plan.preconditions if fact.name != in_range.name)
+        return replace(plan, change=change, preconditions=facts)
 
     def _api_for(self, change: ResetOffsets) -> ApiKey:
         return ApiKey.ALTER_SHARE_GROUP_OFFSETS if change.is_share_group else self.api
@@ -217,11 +217,11 @@ class ResetOffsetsOperation(OffsetsOperation[ResetOffsets]):
         topics = sorted({topic for topic, _ in known})
         return replace(change, only=tuple((topic, None) for topic in topics))
 
-    def _preconditions(self, change: ResetOffsets) -> Preconditions:
-        ids = change._topic_ids
+    def preconditions(self, change: ResetOffsets) -> Preconditions:
+        ids = change.topic_ids
         yield Precondition("topic", ids, partial(_reject_recreated_topics, planned_ids=ids))
         read = partial(_describe_group, change=change)
-        yield Precondition("group", change._group, read, partial(_check_group, change))
+        yield Precondition("group", change.coordinator_state, read, partial(_check_group, change))
 
     def topics(self, change: ResetOffsets) -> Collection[str]:
         return change.topics
@@ -277,7 +277,7 @@ def _with_moves(
         if key not in stays
     )
     ids = {move.topic: topics[move.topic].id for move in moves}
-    return replace(change, moves=moves, stays=dict(sorted(stays.items())), _topic_ids=ids)
+    return replace(change, moves=moves, stays=dict(sorted(stays.items())), topic_ids=ids)
 
 
 async def _reject_recreated_topics(admin: AdminClient, planned_ids: Mapping[str, bytes | None]) -> None:
@@ -382,8 +382,8 @@ async def _compute_target_offsets(
         keys = [key for key in keys if key in offsets]
     at_time: Mapping[TopicPartition, int] = {}
     if change.aim is ResetTarget.TIME:
-        undone = f"{change.group} was not changed"
-        at_time = await require_offsets_at_time(client, list(topics.values()), ranges, change.value, undone)
+        not_done = f"{change.group} was not changed"
+        at_time = await require_offsets_at_time(client, list(topics.values()), ranges, change.value, not_done)
     skipped: dict[TopicPartition, Record] = {}
     if change.aim is ResetTarget.SKIP:
         for key in keys:

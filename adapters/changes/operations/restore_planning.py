@@ -94,7 +94,7 @@ class RestorePlanner:
             ["CreateTopics"] * (topic is None) + ["Produce"] + ["OffsetCommit"] * bool(change.selected_groups)
         )
         return PlanDraft(
-            replace(change, target=replace(target, _known_conflicts=frozenset(self._conflicts))),
+            replace(change, target=replace(target, known_conflicts=frozenset(self._conflicts))),
             request=f"{', '.join(requests)}: {change.topic}, {counted(backup.record_count, 'record')}",
             undo="Delete the topic." if topic is None else "Delete the topic's records.",
             facts=(*self._backup_facts(), *self._target_facts(target), *self._group_facts()),
@@ -174,7 +174,7 @@ class RestorePlanner:
         is_reduced = (
             may_send
             and create.partitions != 1
-            and (not self._change._is_preview or await is_validation_charged(context))
+            and (not self._change.is_preview or await is_validation_charged(context))
         )
         while may_send:
             try:
@@ -195,7 +195,7 @@ class RestorePlanner:
             )
         if obstacle:
             self._warnings.append(f"The cluster has not validated the new topic: {obstacle}.")
-        elif is_reduced and self._change._is_preview:
+        elif is_reduced and self._change.is_preview:
             self._warnings.append(ONE_PARTITION)
         return create
 

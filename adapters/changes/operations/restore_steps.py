@@ -102,7 +102,7 @@ class RestoreRun:
         for finding in await find_conflicts(self._change, state.configs):
             if finding.is_blocking:
                 raise GuardError(GuardName.RESTORE, finding.message(self._change, topic_exists=True))
-            if finding.remedy not in self._target._known_conflicts:
+            if finding.remedy not in self._target.known_conflicts:
                 self._late_warnings.append(finding.text)
         return state
 

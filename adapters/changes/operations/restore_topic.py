@@ -121,7 +121,7 @@ class RestoreTopicOperation(Operation[RestoreTopic]):
             "allows_expiry": change.allows_expiry,
         }
 
-    def _preconditions(self, change: RestoreTopic) -> Preconditions:
+    def preconditions(self, change: RestoreTopic) -> Preconditions:
         from ktui._adapters.backups.file_reader import file_stamp
         from ktui._adapters.changes.restores.target import require_inactive_group
 

@@ -205,10 +205,10 @@ class SendBackOperation(Operation[SendBack]):
         log = TopicLog(admin, await require_topic(admin, change.topic))
         if change.to is not None:
             await require_topic(admin, change.to)
-        choice = await _select_letters(context, change, log, skips_unwritable=True)
+        choice = await _select_dead_letters(context, change, log, skips_unwritable=True)
         if not choice.letters and any(target and target.is_unwritable for target in choice.targets.values()):
             # Nothing else is blocked, so show the whole plan and let the permission guard refuse it.
-            choice = await _select_letters(context, change, log, skips_unwritable=False)
+            choice = await _select_dead_letters(context, change, log, skips_unwritable=False)
         faults = log.error_messages()
         if not choice.letters:
             raise _nothing_to_send_error(change, choice, faults)
@@ -221,7 +221,7 @@ class SendBackOperation(Operation[SendBack]):
         readers = {name: groups for name, (groups, _) in consumers.items()}
         return PlanDraft(
             replace(change, choice=choice, tally=SendBackProgress(stop=change.tally.stop)),
-            request=f"Produce {plan_text.format_letter_count(len(choice.letters))} from {change.topic}",
+            request=f"Produce {plan_text.format_dead_letter_count(len(choice.letters))} from {change.topic}",
             undo=f"Not possible: produced records cannot be recalled. The dead letters remain in {change.topic}.",
             receiver="the partition leaders",
             facts=(
@@ -248,7 +248,7 @@ class SendBackOperation(Operation[SendBack]):
             "transactional_id": change.transactional_id if change.choice.in_transactions else None,
         }
 
-    def _preconditions(self, change: SendBack) -> Preconditions:
+    def preconditions(self, change: SendBack) -> Preconditions:
         assert change.choice is not None
         for topic in (target.topic for target in change.choice.written_to):
             yield Precondition("topic", topic, partial(require_topic, name=topic.name, topic_id=topic.id))
@@ -294,7 +294,7 @@ async def _may_use_transactions(admin: AdminClient, change: SendBack) -> bool:
         return False
 
 
-async def _select_letters(
+async def _select_dead_letters(
     context: PlanContext, change: SendBack, log: TopicLog, *, skips_unwritable: bool
 ) -> SendBackSelection:
     """Read the dead-letter topic and the journal of earlier runs, and select the dead letters to send."""
@@ -311,7 +311,7 @@ async def _select_letters(
             choice.broken_off = len(sent.last.letters), ending
         sent.resolve_pending(is_stored=ending is BatchOutcome.COMMITTED)
     choice.history = sent.by_target
-    choice._lost = await find_lost_deliveries(context.admin, sent)
+    choice.lost = await find_lost_deliveries(context.admin, sent)
     if change.only is not None:
         partition, offset = change.only
         spans = {partition: range(offset, offset + 1)} if offset in spans.get(partition, ()) else {}
@@ -360,9 +360,9 @@ def _sent_summary(change: SendBack, due: int | None = None) -> str:
     assert change.choice is not None
     sent = change.tally.sent
     count = (
-        plan_text.format_letter_count(sent)
+        plan_text.format_dead_letter_count(sent)
         if due in (None, sent)
-        else f"{sent:,} of {plan_text.format_letter_count(due or 0)}"
+        else f"{sent:,} of {plan_text.format_dead_letter_count(due or 0)}"
     )
     return f"Sent {count} from {change.topic} back to {', '.join(sorted(change.choice.by_target))}"
 

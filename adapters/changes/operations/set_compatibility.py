@@ -133,7 +133,7 @@ class SetCompatibilityOperation(SchemaOperation[SetCompatibility]):
             warnings=tuple(warnings),
         )
 
-    def _preconditions(self, change: SetCompatibility) -> Preconditions:
+    def preconditions(self, change: SetCompatibility) -> Preconditions:
         read, not_done = partial(call_registry, change.read_current_level), f"{change.text} was not changed"
         yield unchanged("compatibility level", change.before, lambda _: read(), not_done)
 

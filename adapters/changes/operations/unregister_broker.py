@@ -91,7 +91,7 @@ class UnregisterBrokerOperation(Operation[UnregisterBroker]):
         """Return no extra audit details, since the subject already names the broker."""
         return {}
 
-    def _preconditions(self, change: UnregisterBroker) -> Preconditions:
+    def preconditions(self, change: UnregisterBroker) -> Preconditions:
         yield Precondition("stopped broker", None, partial(self._require_stopped, change=change))
 
     async def _require_stopped(self, admin: AdminClient, change: UnregisterBroker) -> None:

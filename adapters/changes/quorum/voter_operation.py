@@ -83,7 +83,7 @@ class VoterOperation(Operation[V]):
         listeners = format_listeners(change.listeners)
         return {"directory_id": change.directory_id, "listeners": listeners, "voters_before": voters}
 
-    def _preconditions(self, change: V) -> Preconditions:
+    def preconditions(self, change: V) -> Preconditions:
         async def read(admin: AdminClient) -> QuorumState:
             return await confirm_live_voters(admin, await read_quorum(admin))
 

@@ -77,7 +77,7 @@ class QuotaOperation(Operation[Q]):
     async def limits(self, admin: AdminClient, change: Q) -> Limits:
         """Return the quota values to send, even for a change that has not been planned."""
 
-    def _preconditions(self, change: Q) -> Preconditions:
+    def preconditions(self, change: Q) -> Preconditions:
         async def read(admin: AdminClient) -> Limits:
             return limits_for_entity(await fetch_all_quotas(admin), change.entity)
 

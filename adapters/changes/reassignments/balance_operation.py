@@ -50,7 +50,7 @@ class BalanceOperation(Operation[C]):
     """
 
     spares_internal = False
-    _has_journal = True
+    has_journal = True
     _confirmation = YES
 
     def subject(self, change: C) -> ChangeSubject:

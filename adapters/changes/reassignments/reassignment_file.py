@@ -45,11 +45,11 @@ def format_reassignment_file(
 
 
 def read_reassignment_file(
-    path: Path, tell: Callable[[str], object] = lambda _: None
+    path: Path, notify: Callable[[str], object] = lambda _: None
 ) -> dict[TopicPartition, Replicas]:
     """Return the target replicas of each partition in the file. Raises ConfigError if the file is invalid.
 
-    `tell` receives a warning if part of the file is ignored.
+    `notify` receives a warning if part of the file is ignored.
     """
     try:
         document = read_json(path)
@@ -79,7 +79,7 @@ def read_reassignment_file(
             raise ConfigError(f"{path} lists {key[0]}-{key[1]} twice.")
         moves[key] = replicas
     if any(directory != _ANY for row in rows for directory in row.get("log_dirs") or ()):
-        tell("log_dirs in the file is ignored: the brokers choose the log directories")
+        notify("log_dirs in the file is ignored: the brokers choose the log directories")
     return moves
 
 

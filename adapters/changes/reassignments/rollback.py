@@ -27,10 +27,10 @@ def original_replicas(
     }
 
 
-def new_rollback_path(state_folder: Path) -> Path:
+def new_rollback_path(state_directory: Path) -> Path:
     """Return an unused path for a rollback file. The names sort by time."""
     stamp = time.strftime("%Y%m%dT%H%M%SZ", time.gmtime())
-    return state_folder.absolute() / _DIRECTORY / f"{stamp}-{os.urandom(3).hex()}.json"
+    return state_directory.absolute() / _DIRECTORY / f"{stamp}-{os.urandom(3).hex()}.json"
 
 
 def save_rollback_file(path: Path, assignments: Mapping[TopicPartition, Replicas]) -> None:

@@ -55,7 +55,7 @@ class RestoreTarget:
     """The ID of the existing topic."""
     uses_append_time: bool = False
     """Whether the new topic is switched to LogAppendTime once the records are written."""
-    _known_conflicts: frozenset[str] = frozenset()
+    known_conflicts: frozenset[str] = frozenset()
     """The configs about which the plan has warned."""
 
 
@@ -77,7 +77,7 @@ class RestoreTopic(Change):
     state_folder: Path = Path()
     connection: ConnectionConfig = field(default_factory=ConnectionConfig, repr=False, compare=False)
     allows_expiry: bool = field(default=False, kw_only=True)
-    _is_preview: bool = field(default=False, kw_only=True)
+    is_preview: bool = field(default=False, kw_only=True)
     """Whether the plan is only shown, so that no creation follows its validation."""
 
     @property

@@ -58,13 +58,13 @@ class TopicDefinition:
 
 def save_definition(
     definition: TopicDefinition,
-    folder: Path,
+    directory: Path,
     *,
     cluster_id: str | None,
     recreate: str,
     now: datetime | None = None,
 ) -> Path:
-    """Write a topic definition to a new JSON file in `folder` and return its path.
+    """Write a topic definition to a new JSON file in `directory` and return its path.
 
     The directory is created with mode 0700 and the file with 0600. Raises `GuardError` if writing fails.
     """
@@ -83,9 +83,9 @@ def save_definition(
     }
     if definition.backup is not None:
         document["backup"] = os.fsencode(definition.backup).decode(errors="replace")
-    path = folder / _file_name(definition, saved_at)
+    path = directory / _file_name(definition, saved_at)
     try:
-        folder.mkdir(parents=True, mode=0o700, exist_ok=True)
+        directory.mkdir(parents=True, mode=0o700, exist_ok=True)
         _write_new_file(path, json.dumps(document, indent=2, ensure_ascii=False) + "\n")
     except OSError as error:
         raise GuardError(
@@ -109,32 +109,32 @@ def load_definition(path: Path) -> CreateTopic:
         raise ConfigError(f"{path} is not a saved topic definition.") from error
 
 
-def newest_definition(folder: Path, name: str | None, cluster_id: str | None) -> CreateTopic | None:
+def newest_definition(directory: Path, name: str | None, cluster_id: str | None) -> CreateTopic | None:
     """Return this cluster's most recently saved definition of the named topic (or of any topic), or None.
 
     Raises ConfigError if the newest file for that name is corrupt, rather than falling back to an older one.
     """
-    path = next(_saved_files(folder, name, cluster_id), None)
+    path = next(_saved_files(directory, name, cluster_id), None)
     return None if path is None else load_definition(path)
 
 
-def newest_backup(folder: Path, name: str, cluster_id: str | None) -> Path | None:
+def newest_backup(directory: Path, name: str, cluster_id: str | None) -> Path | None:
     """Return the newest existing backup from a deletion of the topic, even if a later deletion took none.
 
     If none exists, return the path that the last deletion recorded, or None if it took no backup.
     """
     backups: list[Path | None] = []
     with contextlib.suppress(ConfigError):  # A corrupt older definition must not hide the newer ones.
-        for path in _saved_files(folder, name, cluster_id):
+        for path in _saved_files(directory, name, cluster_id):
             backup = _read_json_object(path).get("backup")
             backups.append(Path(backup) if isinstance(backup, str) else None)
     existing = [backup for backup in backups if backup is not None and os.access(backup, os.F_OK)]
     return next(iter(existing or backups), None)
 
 
-def _saved_files(folder: Path, name: str | None, cluster_id: str | None) -> Iterator[Path]:
+def _saved_files(directory: Path, name: str | None, cluster_id: str | None) -> Iterator[Path]:
     """Yield this cluster's definition files of the named topic (or of any topic), newest first."""
-    files = sorted(folder.glob("*.json"), key=lambda path: path.stat().st_mtime_ns, reverse=True)
+    files = sorted(directory.glob("*.json"), key=lambda path: path.stat().st_mtime_ns, reverse=True)
     for path in files:
         try:
             document = _read_json_object(path)

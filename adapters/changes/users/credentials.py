@@ -106,7 +106,7 @@ class CredentialsOperation(Operation[C]):
     def success_message(self, change: C, mechanisms: Collection[str]) -> str:
         """Return the message that reports the change as done for these mechanisms."""
 
-    def _preconditions(self, change: C) -> Preconditions:
+    def preconditions(self, change: C) -> Preconditions:
         read = partial(describe_credentials, user=change.user)
         yield unchanged("credentials", change.before, read, self.not_done_text(change))
 

@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import Final
 from urllib.parse import quote
 
-from ktui._adapters.changes.audit import default_state_folder
+from ktui._adapters.changes.audit import default_state_directory
 from ktui._adapters.recordings.directories.files import list_recordings
 
 _MAX_NAME_BYTES: Final = 255
@@ -32,7 +32,7 @@ def _as_file_name(name: str) -> str:
 
 def _pointer_path(name: str) -> Path:
     """Return the path of the state file that points to a cluster's recording directory."""
-    return default_state_folder() / "recorded" / _as_file_name(name)
+    return default_state_directory() / "recorded" / _as_file_name(name)
 
 
 def register_directory(name: str, folder: Path) -> None:

@@ -7,7 +7,7 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from uuid import uuid4
 
-from ktui._adapters.changes.audit import default_state_folder
+from ktui._adapters.changes.audit import default_state_directory
 from ktui._adapters.changes.change import Change
 from ktui._adapters.changes.dlq.selection import SendBack
 from ktui._adapters.changes.groups.reset_change import ResetOffsets, ResetTarget
@@ -175,7 +175,7 @@ def _balanceable(admin: FakeAdmin) -> None:
 
 def _unfinished_balance(admin: FakeAdmin) -> None:
     _balanceable(admin)
-    directory = default_state_folder() / uuid4().hex
+    directory = default_state_directory() / uuid4().hex
     vars(JOURNAL).update(vars(MoveJournal.create(directory, admin.cluster_id, MOVES, JOURNAL.settings)))
 
 

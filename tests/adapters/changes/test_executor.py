@@ -529,7 +529,7 @@ async def test_interrupted_work_on_a_topic_is_forgotten_once_the_topic_is_gone(
         is_deleted,
         ChangeExecutor(admin, ConnectionConfig(), paths=paths, patience=WaitPolicy(0, 0)),
     )
-    attempt = LastAttempt(executor.state_folder, "produce", "cluster-a", "topic", "orders")
+    attempt = LastAttempt(executor.state_directory, "produce", "cluster-a", "topic", "orders")
     attempt.save("Interrupted.")
     await executor.apply(await executor.plan(DeleteTopic("orders")), typed="orders")
     assert (attempt.reminder() is None) == is_deleted
@@ -567,7 +567,7 @@ async def test_only_a_cheap_recheck_shares_the_round_trip_of_the_guards(
 
 
 async def test_plan_begins_with_the_reminder_of_an_interrupted_attempt(operator_of) -> None:
-    attempt = LastAttempt(operator_of().state_folder, "create-topic", "cluster-a", "topic", "orders")
+    attempt = LastAttempt(operator_of().state_directory, "create-topic", "cluster-a", "topic", "orders")
     attempt.save("Interrupted.")
     assert (await operator_of().plan(CreateTopic("orders"))).warnings[0] == attempt.reminder()
 

@@ -96,5 +96,5 @@ async def test_produce_plan_warns_if_a_number_is_written_as_text_among_binary_ke
     logs.make("users", 1)
     for key in (*(number.to_bytes(8) for number in range(longs)), *KEYS[:texts]):
         logs.put(("users", 0), key, b"v")
-    plan = await operator_of().plan(Produce("users", Given(NewRecord(b"v", b"7")), _typed_key=b"7"))
+    plan = await operator_of().plan(Produce("users", Given(NewRecord(b"v", b"7")), typed_key=b"7"))
     assert sum("binary" in warning for warning in plan.warnings) == warnings

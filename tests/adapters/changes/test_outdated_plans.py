@@ -271,7 +271,7 @@ async def test_lasting_dispute_has_an_audited_override(tmp_path: Path) -> None:
     stage = Stage(tmp_path)
     stage.admin.topics["orders"] = in_doubt(stage, Verdict.DISPUTED)
     assert disputes.IGNORE_DISPUTE in await stage.refused(DeleteTopic("orders"))
-    plan = await stage.plan(DeleteTopic("orders", _ignores_dispute=True))
+    plan = await stage.plan(DeleteTopic("orders", ignores_dispute=True))
     assert (await refusal(stage, plan), "orders" in stage.admin.topics) == (None, False)
     assert stage.audited["ignore_disputed_metadata"]
 
@@ -316,7 +316,7 @@ async def test_definition_of_a_moving_topic_has_its_target_replicas(tmp_path: Pa
     plan = await stage.plan(DeleteTopic("orders"))
     if not is_listed_later:
         del stage.admin.link.responses[ApiKey.LIST_PARTITION_REASSIGNMENTS]
-    refreshed = await operation_for(plan.change)._refreshed(stage.admin, plan)
+    refreshed = await operation_for(plan.change).refreshed(stage.admin, plan)
     assert [one.definitions[0].replicas for one in (plan, refreshed)] == [((2,),)] * 2
 
 
@@ -338,7 +338,7 @@ async def test_offline_topic_is_deleted_unless_it_returns_with_records(tmp_path:
 async def test_mandatory_fact_of_a_draft_is_verified_without_a_prompt(tmp_path: Path) -> None:
     stage = Stage(tmp_path)
     fact = unchanged("size", 1, AsyncMock(return_value=2), "Not deleted")
-    plan = replace(await stage.plan(DeleteTopic("orders")), _preconditions=(fact,))
+    plan = replace(await stage.plan(DeleteTopic("orders")), preconditions=(fact,))
     with pytest.raises(RequestError):
         await stage.operator.apply(plan, typed="orders")
 

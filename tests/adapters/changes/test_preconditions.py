@@ -233,7 +233,7 @@ def test_only_a_violated_precondition_refuses_a_reviewed_plan(name, age, tmp_pat
         assert [phase for phase, _ in phases(review.paths)] == ["refused"], fact
         assert (review.admin.sent, review.admin.link.changes, review.admin.writer_made.stored) == ([], [], [])
         with pytest.raises(refused.type):  # No other precondition stood in for this one.
-            await next(each for each in review.plan._preconditions if each.name == fact).verify(review.admin)
+            await next(each for each in review.plan.preconditions if each.name == fact).verify(review.admin)
 
     async def run() -> None:
         review = Review(name, release, tmp_path / "ordinary", monkeypatch)
@@ -241,7 +241,7 @@ def test_only_a_violated_precondition_refuses_a_reviewed_plan(name, age, tmp_pat
         carry_on(review)
         await review.confirm()
         assert [phase for phase, _ in phases(review.paths)] == ["intent", "result"]
-        facts = {each.name for each in review.plan._preconditions}
+        facts = {each.name for each in review.plan.preconditions}
         assert len(facts) == COUNTS.get(name, 1) - (
             name in ("alter-config", "add-partitions") and age == "old"
         )

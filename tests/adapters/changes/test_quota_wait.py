@@ -61,7 +61,7 @@ async def apply(executor, change, on_wait=lambda progress: None, *, is_prompted=
     plan = await executor.plan(change)
     plan = as_reviewed(plan) if is_prompted else plan
     return await executor.apply(
-        plan, typed=plan.confirmation.expected, report=lambda one: one._cancel_wait and on_wait(one)
+        plan, typed=plan.confirmation.expected, report=lambda one: one.cancel_wait and on_wait(one)
     )
 
 
@@ -109,7 +109,7 @@ async def test_cancelled_wait_keeps_the_remaining_topics(admin, operator_of) -> 
     admin.put("third", ((1,),))
     requests = throttle(admin, "delete", {"others": [5]})
     change = DeleteTopics(tuple(map(DeleteTopic, ("orders", "others", "third"))))
-    outcome = await apply(operator_of(), change, lambda progress: progress._cancel_wait())
+    outcome = await apply(operator_of(), change, lambda progress: progress.cancel_wait())
     assert (outcome.is_done, requests, [*admin.topics]) == (False, ["orders", "others"], ["others", "third"])
 
 
@@ -158,7 +158,7 @@ async def test_script_notices_a_reassignment_that_starts_during_the_wait(admin, 
 async def test_records_that_arrive_during_the_wait_save_the_topic(
     admin, cluster, operator_of, is_prompted
 ) -> None:
-    change = DeleteTopic("orders", _skips_prompt=not is_prompted)
+    change = DeleteTopic("orders", skips_prompt=not is_prompted)
     throttle(admin, "delete", {"orders": [5]})
     with pytest.raises(GuardError) as refused:
         await apply(operator_of(), change, lambda _: setattr(cluster, "end", 11), is_prompted=is_prompted)

@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import Any
 
-from ktui._adapters.changes.audit import default_state_folder
+from ktui._adapters.changes.audit import default_state_directory
 from ktui._adapters.changes.executor import ChangeExecutor, ChangePaths
 from ktui._adapters.changes.waiting import WaitPolicy
 from ktui._adapters.client.connections.config import ConnectionConfig
@@ -23,7 +23,7 @@ class UnevenCluster(ReassigningCluster):
 
     def __post_init__(self) -> None:
         super().__post_init__()
-        self.state_folder = default_state_folder()
+        self.state_folder = default_state_directory()
         for name in ("orders", "payments"):
             self.put(name, ((1, 2), (2, 3), (3, 1)))
 

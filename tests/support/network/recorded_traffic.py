@@ -96,7 +96,7 @@ class RecordingProxy(Socks):
 
     def __init__(self) -> None:
         self.conversations: list[Conversation] = []
-        self._is_checked = False
+        self.is_checked = False
         super().__init__()
 
     def _join(self, client: socket.socket, server: socket.socket | None) -> None:
@@ -122,9 +122,9 @@ class RecordingProxy(Socks):
         The first call also checks that the responses match the recording.
         """
         large = [one for one in self.conversations if one.is_large]
-        for one in large if not self._is_checked else ():
+        for one in large if not self.is_checked else ():
             one.check()
-        self._is_checked = True
+        self.is_checked = True
         received: list[int] = []
 
         def ask(conversation: Conversation) -> None:

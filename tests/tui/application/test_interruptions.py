@@ -62,7 +62,7 @@ def check_what_remains(root: Path) -> list[str]:
         assert (result["outcome"], result["detail"][:11]) == ("unknown", "Interrupted"), operation.name
         _, plan = asyncio.run(plan_example(operation.name, root))
         reminders = [warning for warning in plan.warnings if warning.startswith("An earlier attempt")]
-        assert len(reminders) == (0 if operation._has_journal else 1), operation.name
+        assert len(reminders) == (0 if operation.has_journal else 1), operation.name
         messages.append(result["detail"])
     return messages
 

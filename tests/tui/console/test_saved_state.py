@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from ktui._adapters.changes.audit import default_state_folder
+from ktui._adapters.changes.audit import default_state_directory
 from ktui._adapters.cluster.events import SourceName, Stamp
 from ktui._adapters.timeline.entries import TimelineEntry
 from ktui._adapters.timeline.event_group import EventGroup
@@ -52,7 +52,7 @@ def summary(groups):
 
 
 def saved_files():
-    return sorted((default_state_folder() / "consoles").glob("*/*.json"))
+    return sorted((default_state_directory() / "consoles").glob("*/*.json"))
 
 
 @asynccontextmanager
@@ -157,7 +157,9 @@ async def test_quorum_leader_history_ignores_a_leader_change_saved_by_an_earlier
     stamp = Stamp(SourceName.METADATA_LOG, NOW + 1)
     moved = TimelineEntry(EventKind.CONTROLLER_MOVED, stamp, before=2, after=3, seq=1)
     group = EventGroup(1, moved, (moved,), moved.counts, NOW + 1, NOW + 1)
-    RunStore(default_state_folder() / "consoles", small().cluster_id).save(Run(NOW, NOW + 9, True, (group,)))
+    RunStore(default_state_directory() / "consoles", small().cluster_id).save(
+        Run(NOW, NOW + 9, True, (group,))
+    )
     async with started(HOUR) as running:
         assert len(running.app.state.timeline.stories) == 2
         await running.press("9")
@@ -197,8 +199,8 @@ def test_events_of_other_sessions_still_load_if_one_session_file_is_corrupt(tmp_
 
 async def test_console_shows_no_error_if_its_state_directory_is_not_writable():
     # A file in the directory's place fails for root too, unlike a permission.
-    default_state_folder().mkdir(parents=True, exist_ok=True)
-    (default_state_folder() / "consoles").touch()
+    default_state_directory().mkdir(parents=True, exist_ok=True)
+    (default_state_directory() / "consoles").touch()
     async with started(loses_broker=True) as running:
         await running.press("7")
         assert "broker 2 down" in running.text

@@ -29,7 +29,7 @@ async def apply_with_progress(executor: ChangeExecutor, plan: ChangePlan, typed:
 
     def report(progress: ChangeProgress) -> None:
         nonlocal latest
-        if progress.stage not in (ChangeStage.LOST, ChangeStage.INTERRUPTED) and not progress._cancel_wait:
+        if progress.stage not in (ChangeStage.LOST, ChangeStage.INTERRUPTED) and not progress.cancel_wait:
             latest = progress.sentence
             show(latest)
             return

@@ -158,8 +158,8 @@ def _print_unvalidated(plans: Sequence[ChangePlan], obstacle: str | None) -> Non
 
 def _print_objections(plan: ChangePlan) -> None:
     """Print the warnings of a plan that is not applied, and the safeguards that would block it."""
-    if plan._changes_nothing:
-        print_error(f"note: {safe(operation_for(plan.change)._already_text(plan.change))}.")
+    if plan.changes_nothing:
+        print_error(f"note: {safe(operation_for(plan.change).already_text(plan.change))}.")
     for warning in plan.warnings:
         print_error(f"note: {safe(warning)}")
     for refusal in plan.refusals:
@@ -280,7 +280,7 @@ def report_lost(progress: ChangeProgress) -> None:
 
 
 def _is_always_shown(progress: ChangeProgress) -> bool:
-    return progress.stage is ChangeStage.LOST or progress._cancel_wait is not None
+    return progress.stage is ChangeStage.LOST or progress.cancel_wait is not None
 
 
 def report_outcome(outcome: ChangeOutcome, tells: Callable[[str], None] = print_change_result) -> int:

@@ -28,7 +28,7 @@ async def list_causes(target: ConnectionConfig, topic: str, *, as_json: bool, as
         await cluster.snapshot()
         executor = cluster.operator
         identity = await executor.admin.identity()
-        causes = await CauseCounter(topic).step(executor.admin, executor.state_folder, identity.cluster_id)
+        causes = await CauseCounter(topic).step(executor.admin, executor.state_directory, identity.cluster_id)
     if as_json:
         print_json(causes_document(causes))
     elif as_csv:

@@ -155,7 +155,7 @@ async def cancel(target: ConnectionConfig, named: Sequence[str], *, allows_uncle
     async with open_cluster(target, for_change=True) as cluster:
         await cluster.wait_until_reachable()
         for name in requested:
-            await require_topic(cluster.operator.admin, name, _allows_dispute=True)
+            await require_topic(cluster.operator.admin, name, allows_dispute=True)
         running = await fetch_reassignments(cluster.operator.admin, target.timeout_s)
         chosen = _expand_topics(
             requested, (key for key in sorted(running) if not requested or key[0] in requested)

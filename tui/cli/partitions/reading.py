@@ -48,7 +48,7 @@ async def show_reassignments(target: ConnectionConfig, *, as_json: bool, as_csv:
         )
     else:
         print_message("No reassignments are running.")
-    unfinished = await unfinished_run_notes(cluster.operator.state_folder, snapshot.cluster_id)
+    unfinished = await unfinished_run_notes(cluster.operator.state_directory, snapshot.cluster_id)
     for note in (*throttle_notes(throttled, is_moving=bool(moves or unfinished)), *unfinished):
         print_error(f"note: {safe(note)}")
     return ExitCode.DONE

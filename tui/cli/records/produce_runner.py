@@ -173,7 +173,7 @@ async def produce_lines(
             partitioner=partitioner,
             partitions_by_key=_partitions_by_key(lines),
             ignores_tiered_storage=ignores_tiered_storage,
-            _typed_key=_key_to_check(lines),
+            typed_key=_key_to_check(lines),
         )
         if isinstance(lines, JsonLineParser):
             change = replace(change, warn=lines.warn)

@@ -15,7 +15,7 @@ from msgspec import to_builtins
 from ktui._adapters.backups.backup import BackupOptions, backup_warnings, check_destination
 from ktui._adapters.backups.file_format import Header, Trailer
 from ktui._adapters.backups.verification import verify_backup
-from ktui._adapters.changes.backups import _last_backup, _track_backup, back_up_by_name
+from ktui._adapters.changes.backups import back_up_by_name, last_backup, track_backup
 from ktui._adapters.changes.guard import GuardName
 from ktui._adapters.changes.operations.restore_topic import RestoreTopicOperation
 from ktui._adapters.changes.plan import ChangeOutcome, ChangePlan
@@ -62,10 +62,10 @@ async def _back_up(target: ConnectionConfig, name: str, options: BackupOptions, 
         cluster_id = (await cluster.operator.admin.identity()).cluster_id
         target = for_reading(with_known_profiles(target), cluster_id, name)
         options = replace(options, mask_rules=target.mask_rules)
-        last_attempt = _last_backup(cluster_id, name)
+        last_attempt = last_backup(cluster_id, name)
         if reminder := last_attempt.reminder():
             print_note(safe(reminder))
-        with _track_backup(name, options.path, last_attempt), terminal_progress() as show:
+        with track_backup(name, options.path, last_attempt), terminal_progress() as show:
             show(f"Backing up {name}: reading offsets")
             result = await back_up_by_name(
                 cluster.operator.admin,
@@ -98,7 +98,7 @@ async def _restore(target: ConnectionConfig, change: RestoreTopic, *, executes: 
         backup = await verify_backup(
             change.file, lambda done, total: show(f"Verifying: {percent(done, total)}")
         )
-    change = replace(change.with_backup(backup), _is_preview=not executes)
+    change = replace(change.with_backup(backup), is_preview=not executes)
     async with open_cluster(target, for_change=True, scope=CHANGE) as cluster:
         await cluster.wait_until_reachable()
         executor = cluster.operator

@@ -59,7 +59,7 @@ def run_delete_command(target: ConnectionConfig, given: dict[str, Any]) -> None:
             ignores_tiered_storage=given.get("ignore_tiered_storage", False),
             backup_directory=None if directory is None else Path(directory),
             assumes_compaction=given.get("assume_compacted", False),
-            _ignores_dispute=given.get("ignore_disputed_metadata", False),
+            ignores_dispute=given.get("ignore_disputed_metadata", False),
         )
     )
 
@@ -73,7 +73,7 @@ async def delete_topics(
     ignores_tiered_storage: bool = False,
     backup_directory: Path | None = None,
     assumes_compaction: bool = False,
-    _ignores_dispute: bool = False,
+    ignores_dispute: bool = False,
 ) -> int:
     """Plan and confirm the deletion of every topic, then delete them in turn and return the exit code.
 
@@ -85,9 +85,9 @@ async def delete_topics(
     async with open_cluster(target, for_change=True, scope=CHANGE) as cluster:
         await cluster.wait_until_reachable()
         operator = cluster.operator
-        options = (ignores_tiered_storage, backup_directory, None, assumes_compaction, _ignores_dispute)
+        options = (ignores_tiered_storage, backup_directory, None, assumes_compaction, ignores_dispute)
         changes = [
-            DeleteTopic(name, None, *options, _skips_prompt=target.is_dry_run or name in confirmed)
+            DeleteTopic(name, None, *options, skips_prompt=target.is_dry_run or name in confirmed)
             for name in unique_names
         ]
         plans = await _plan_deletions(operator, changes, if_exists=if_exists)

@@ -77,7 +77,7 @@ class ProduceForm(FormScreen):
                 return FormOutcome(False, safe(warning))
             change = Produce(self._topic, SingleRecord(record), origin="the console")
             if not (self._accepts_text_key or self._schema_file(RecordPart.KEY)):
-                change = replace(change, _typed_key=record.key)
+                change = replace(change, typed_key=record.key)
             await run_on_feed(self._state.feed, lambda cluster: write(cluster, change))
         except (AdapterError, ValueError) as error:
             self._accepts_text_key |= isinstance(error, _TextKeyError)
@@ -128,8 +128,8 @@ async def write(cluster: LiveCluster, change: Produce) -> None:
         change = replace(change, partitions_by_key=record.key is not None and record.partition is None)
     plan = await cluster.operator.plan(change)
     assert isinstance(plan.change, Produce)
-    if plan.change._key_warning and not plan.refusals:
-        raise _TextKeyError(f"{plan.change._key_warning} Send again to write it anyway.")
+    if plan.change.key_warning and not plan.refusals:
+        raise _TextKeyError(f"{plan.change.key_warning} Send again to write it anyway.")
     placement = None if plan.refusals else plan.change.placement
     if record is not None and placement is not None and (conflict := placement.conflict(record)):
         raise ConfigError(f"Enter a partition and send again. {conflict}")

@@ -78,7 +78,7 @@ class BalanceBanner(LinesPanel):
 
 def _has_journal(cluster_id: str) -> bool:
     """Return whether a balance of this cluster is saved. The imports are kept off the UI thread."""
-    from ktui._adapters.changes.audit import default_state_folder
+    from ktui._adapters.changes.audit import default_state_directory
     from ktui._adapters.changes.reassignments.batched.journal import journal_path
 
-    return journal_path(default_state_folder(), cluster_id).exists()
+    return journal_path(default_state_directory(), cluster_id).exists()

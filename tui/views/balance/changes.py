@@ -90,7 +90,7 @@ async def _offer_resume(app: DialogHost, journal: MoveJournal) -> None:
 
 async def _find_unfinished(app: DialogHost) -> MoveJournal | None:
     async def find(cluster: LiveCluster) -> MoveJournal | None:
-        return await asyncio.to_thread(find_journal, cluster.operator.state_folder, cluster_id)
+        return await asyncio.to_thread(find_journal, cluster.operator.state_directory, cluster_id)
 
     cluster_id = app.state.newest.cluster_id
     return await run_on_feed(app.state.feed, find)

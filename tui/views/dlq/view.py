@@ -139,7 +139,7 @@ class DeadLettersView(DetailedTableView):
             return topic, None
         cluster_id = (await executor.admin.identity()).cluster_id
         return topic, await counter.step(
-            executor.admin, executor.state_folder, cluster_id, within_s=_SCAN_STEP_S
+            executor.admin, executor.state_directory, cluster_id, within_s=_SCAN_STEP_S
         )
 
     async def _read_pair(self, cluster: LiveCluster) -> tuple[object, DeadLetterPair | None]:

@@ -19,7 +19,7 @@ from ktui._adapters.backups.backup import (
 )
 from ktui._adapters.backups.file_reader import file_stamp
 from ktui._adapters.backups.verification import Progress, VerifiedBackup, verify_backup
-from ktui._adapters.changes.backups import _last_backup, _track_backup, back_up_by_name
+from ktui._adapters.changes.backups import back_up_by_name, last_backup, track_backup
 from ktui._adapters.changes.operations.restore_topic import RestoreTopicOperation
 from ktui._adapters.changes.restores.request import RestoreTopic
 from ktui._adapters.client.connections.blocking.policy import Purpose, sending_as
@@ -65,7 +65,7 @@ async def back_up(app: DialogHost, chosen: Selection) -> None:
         return errors
 
     specs = (input_spec(_FILE, default_file_name(name)), input_spec(_RATE))
-    last_attempt = _last_backup(app.state.newest.cluster_id, name)
+    last_attempt = last_backup(app.state.newest.cluster_id, name)
     intro = [line(TextRun(_BACKUP_INTRO, Tone.MUTED))]
     if reminder := last_attempt.reminder():
         intro.append(line(TextRun(f"▲ {safe(reminder)}", Tone.WARN)))
@@ -76,7 +76,7 @@ async def back_up(app: DialogHost, chosen: Selection) -> None:
         path = values["file"].absolute()
         start = partial(_start_backup, app, name, path, values["rate"])
         try:
-            with _track_backup(name, path, last_attempt):
+            with track_backup(name, path, last_attempt):
                 result = await run_with_progress(app, title, f"Writing {path}", start, loss=_CANCEL_WARNING)
         except AdapterError as error:
             earlier, form = form, make_form()

@@ -127,7 +127,7 @@ class MoveJournal:
         )
 
     @property
-    def state_folder(self) -> Path:
+    def state_directory(self) -> Path:
         """Return the state directory in which `find_journal` finds this run."""
         return self.path.parents[1]
 
@@ -168,6 +168,6 @@ class MoveJournal:
         return bool(self.earlier_rates or self.added_entries)
 
 
-def journal_path(state_folder: Path, cluster_id: str) -> Path:
+def journal_path(state_directory: Path, cluster_id: str) -> Path:
     """Return the path of a cluster's journal. The ID is hashed, because a server may report any text."""
-    return state_folder / _DIRECTORY / f"{sha256(cluster_id.encode()).hexdigest()[:16]}.json"
+    return state_directory / _DIRECTORY / f"{sha256(cluster_id.encode()).hexdigest()[:16]}.json"

@@ -42,12 +42,12 @@ class JournalLockedError(PreconditionError):
         )
 
 
-def find_journal(state_folder: Path, cluster_id: str | None) -> MoveJournal | None:
+def find_journal(state_directory: Path, cluster_id: str | None) -> MoveJournal | None:
     """Read the journal of the cluster's unfinished run, or return None if there is none.
 
     This blocks, so call it in a thread. Raises ConfigError if the file is unreadable, damaged or too new.
     """
-    return None if cluster_id is None else _read(journal_path(state_folder, cluster_id), cluster_id)
+    return None if cluster_id is None else _read(journal_path(state_directory, cluster_id), cluster_id)
 
 
 def unfinished_run_error(journal: MoveJournal) -> RequestError:

@@ -7,7 +7,7 @@ import contextlib
 import time
 from typing import Final
 
-from ktui._adapters.changes.evidence import ChangeEvidence, _with_outcome
+from ktui._adapters.changes.evidence import ChangeEvidence, with_outcome
 from ktui._adapters.changes.operation import ApplyContext
 from ktui._adapters.changes.reassignments.batched.abandon import abandon_locked
 from ktui._adapters.changes.reassignments.batched.cluster_watch import read_view
@@ -54,7 +54,7 @@ async def run_moves(
             return await run.run()
         except AdapterError as error:
             if await run.discard_if_unstarted():
-                raise _with_outcome(error, f"Nothing was reassigned: {str(error).rstrip('.')}.") from error
+                raise with_outcome(error, f"Nothing was reassigned: {str(error).rstrip('.')}.") from error
             return stopped_evidence(file.journal, str(error))
 
 

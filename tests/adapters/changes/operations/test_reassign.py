@@ -350,7 +350,7 @@ async def test_message_after_an_interrupted_reassignment_mentions_the_throttle_a
     with pytest.raises(asyncio.CancelledError):
         await task
     assert throttled(cluster)
-    (rollback,) = (operator.state_folder / "rollbacks").iterdir()
+    (rollback,) = (operator.state_directory / "rollbacks").iterdir()
     assert f"will continue to apply it. The rollback file {rollback} " in reports[-1].sentence
     assert "The throttle stays in place until" in reports[-1].sentence
 
@@ -543,7 +543,7 @@ async def test_refused_log_directory_stops_the_reassignment(operator, cluster, m
     monkeypatch.setattr(reassign, "name_log_dirs", AsyncMock(return_value={ORDERS: "/data is offline"}))
     with pytest.raises(RequestError, match="orders-0, /data is offline"):
         await run(operator, replace(MOVE, placement=PLACEMENT, waits=False))
-    assert (cluster.moving, list(operator.state_folder.glob("rollbacks/*"))) == ({}, [])
+    assert (cluster.moving, list(operator.state_directory.glob("rollbacks/*"))) == ({}, [])
 
 
 async def test_unwritable_rollback_file_does_not_block_the_reassignment(operator, monkeypatch) -> None:

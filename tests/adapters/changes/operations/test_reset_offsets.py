@@ -209,7 +209,7 @@ async def test_plan_is_outdated_once_its_target_is_deleted(stage: Stage, start, 
     plan = await stage.plan(SHIFT)
     InMemoryCluster(stage.admin, first=start)
     with pytest.raises(GuardError, match="orders 0 were deleted") if is_outdated else nullcontext():
-        assert (await stage.operator.apply(replace(plan, _is_reviewed=True), typed="yes")).is_done
+        assert (await stage.operator.apply(replace(plan, is_reviewed=True), typed="yes")).is_done
 
 
 @pytest.mark.parametrize(
@@ -243,7 +243,7 @@ async def test_plan_is_outdated_if_an_offset_is_known_to_have_moved(
     stage: Stage, now, unseen, reason
 ) -> None:
     plan = await stage.plan(replace(LATEST, only=FIRST))
-    (offsets,) = (each for each in plan._preconditions if each.name == "group offsets")
+    (offsets,) = (each for each in plan.preconditions if each.name == "group offsets")
     with pytest.raises(GuardError, match=reason) if reason else nullcontext():
         offsets.check(Mock(offsets={} if now is None else {("orders", 0): now}, unseen=unseen))
 

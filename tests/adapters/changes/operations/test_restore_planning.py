@@ -240,6 +240,6 @@ async def test_preview_validates_all_partitions_unless_a_quota_applies(
     stage.admin.answer = ChangeResult(ErrorCode.POLICY_VIOLATION)
     partitions = [{"start": 0, "end": 1, "high_watermark": 1}] * 2
     backup = {"partitions": partitions, "trailer": {"records": [1, 0], "source_bytes": [0, 0]}}
-    plan = await plan_restore(backup, _is_preview=True)
+    plan = await plan_restore(backup, is_preview=True)
     assert [one.partitions for one in stage.admin.dry_runs] == [1 if has_quota else 2]
     assert bool(plan.refusals) is not has_quota

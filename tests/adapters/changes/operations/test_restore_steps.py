@@ -39,7 +39,7 @@ async def test_restore_outcome_does_not_repeat_a_retention_warning_from_the_plan
     monkeypatch.setattr(Upload, "run", AsyncMock())
     (finding,) = await find_conflicts(change, state.configs)
     change = replace(
-        change, target=RestoreTarget(None, _known_conflicts=frozenset([finding.remedy] * was_planned))
+        change, target=RestoreTarget(None, known_conflicts=frozenset([finding.remedy] * was_planned))
     )
     state.topic._doubt = None
     context = Mock(timeout_s=5, admin=Mock(topic=AsyncMock(return_value=state.topic)))

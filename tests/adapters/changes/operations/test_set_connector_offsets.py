@@ -70,7 +70,7 @@ async def test_plan_is_outdated_if_it_would_overwrite_an_unseen_offset(
 ) -> None:
     kind = SetConnectorOffsets if targets else ResetConnectorOffsets
     plan = await stage.plan(kind(worker, "sink", parse_offsets(targets)))
-    (offsets,) = (each for each in plan._preconditions if each.name == "connector offsets")
+    (offsets,) = (each for each in plan.preconditions if each.name == "connector offsets")
     with pytest.raises(GuardError) if is_outdated else nullcontext():
         offsets.check(parse_offsets(now))
 

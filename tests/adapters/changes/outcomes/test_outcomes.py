@@ -86,7 +86,9 @@ def saved_run(plan: ChangePlan) -> str:
     """Describe the journal of a balance, which is part of what the change leaves behind. Return "" without one."""
     journal = getattr(plan.change, "journal", None)
     saved = (
-        find_journal(journal.state_folder, journal.cluster_id) if isinstance(journal, MoveJournal) else None
+        find_journal(journal.state_directory, journal.cluster_id)
+        if isinstance(journal, MoveJournal)
+        else None
     )
     return "" if saved is None else " abandoned" if saved.is_abandoned else " unfinished"
 
