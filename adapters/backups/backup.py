@@ -258,8 +258,8 @@ async def _check_same_topic(client: KafkaClient, reader: PartitionReader, downlo
 
 
 def _scope_notes(topic: TopicDescription, options: BackupOptions, groups: TopicGroups) -> Iterator[str]:
-    if topic._doubt is not None:
-        yield f"The backup may lack the newest records, because {topic._doubt.clause}."
+    if topic.doubt is not None:
+        yield f"The backup may lack the newest records, because {topic.doubt.clause}."
     if options.from_ms is not None:
         yield f"The backup starts at each partition's first record at or after {iso_utc(options.from_ms)}."
     if groups.share_groups:

@@ -9,7 +9,7 @@ from ktui._adapters.backups.file_format import to_bytes, to_headers
 from ktui._adapters.backups.retention import config_limit
 from ktui._adapters.backups.verification import VerifiedBackup
 from ktui._adapters.client.batches.builder import BATCH_HEADER_BYTES, NO_PRODUCER_ID, BatchBuilder
-from ktui._adapters.client.protocol.compression import GZIP, LZ4, SNAPPY, ZSTD, _size_on_broker
+from ktui._adapters.client.protocol.compression import GZIP, LZ4, SNAPPY, ZSTD, size_on_broker
 from ktui._adapters.records.writing.new_records import NewRecord
 from ktui._adapters.records.writing.record_sizes import batch_size
 
@@ -53,5 +53,5 @@ def _fits(record: NewRecord, limit: int, compression_type: str) -> bool:
     if batch.size > limit:
         return False
     # A broker recompresses only the batches whose codec differs from the topic's.
-    codec = _CODECS.get(compression_type, batch._codec)
-    return codec == batch._codec or BATCH_HEADER_BYTES + _size_on_broker(codec, records) <= limit
+    codec = _CODECS.get(compression_type, batch.codec)
+    return codec == batch.codec or BATCH_HEADER_BYTES + size_on_broker(codec, records) <= limit

@@ -54,7 +54,7 @@ async def back_up_by_name(
     try:  # This lookup trusts the brokers that respond first, and they can be stale together.
         await require_topic(admin, name, topic_id)
     except TopicMissingError:
-        if topic_name_error(name) or topic_or_none(await admin.client._describe_on_all_brokers(name)) is None:
+        if topic_name_error(name) or topic_or_none(await admin.client.describe_on_all_brokers(name)) is None:
             raise
     topic = undisputed(await describe_on_all_brokers(admin, name))
     if topic_id is not None and topic.id != topic_id:
@@ -145,9 +145,9 @@ async def _take_backup(context: ApplyContext, change: DeleteTopic, options: Back
 async def _confirmed_topic(admin: AdminClient, change: DeleteTopic) -> TopicDescription:
     """Describe the topic on all brokers. Raises AdapterError unless its live replicas and a second broker agree."""
     topic = await describe_on_all_brokers(admin, change.name)
-    if topic._doubt is not None:
+    if topic.doubt is not None:
         raise AdapterError(
-            f"{topic._doubt.sentence} Another broker may have newer records. Check `{STATUS}`, and try again. "
+            f"{topic.doubt.sentence} Another broker may have newer records. Check `{STATUS}`, and try again. "
             f"{_OVERRIDE}"
         )
     if change.topic_id is not None and topic.id != change.topic_id:

@@ -22,7 +22,7 @@ IGNORE_DISPUTE: Final = "--ignore-disputed-metadata"
 
 async def describe_on_all_brokers(admin: AdminClient, name: str) -> TopicDescription:
     """Describe a topic, waiting for each live replica until its request times out. Raises AdapterError."""
-    topic = await admin.client._describe_on_all_brokers(name)
+    topic = await admin.client.describe_on_all_brokers(name)
     if isinstance(topic, AdapterError):
         raise topic
     return topic
@@ -31,7 +31,7 @@ async def describe_on_all_brokers(admin: AdminClient, name: str) -> TopicDescrip
 async def topic_to_delete(admin: AdminClient, change: DeleteTopic, *, is_thorough: bool) -> TopicDescription:
     """Describe the topic. Raises RequestError if it is gone, or disputed without the override."""
     topic = await require_topic(admin, change.name, change.topic_id, allows_dispute=True)
-    if is_thorough and not (topic._doubt and topic._doubt.is_dispute):
+    if is_thorough and not (topic.doubt and topic.doubt.is_dispute):
         topic = await describe_on_all_brokers(admin, change.name)
         if change.topic_id is not None and topic.id != change.topic_id:
             raise topic_recreated_error(change.name, change.topic_id, topic)

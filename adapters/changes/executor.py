@@ -264,7 +264,7 @@ class ChangeExecutor:
     async def _current_identity(self, change: Change) -> ClusterInfo:
         """Read the identity and look for stale brokers, so that the change is not planned or sent through one."""
         if isinstance(self.admin, BrokerAdmin) and operation_for(change).plans_from_brokers:
-            return await self.admin.client._avoiding_stale_brokers(self.admin.identity)
+            return await self.admin.client.avoiding_stale_brokers(self.admin.identity)
         return await self.admin.identity()
 
     def _complete_plan(
@@ -510,7 +510,7 @@ class ChangeExecutor:
         Returns the outcome, and a warning if the result could not be logged.
         """
         operation = OPERATIONS_BY_NAME[plan.operation]
-        limit_s = self._target.timeout_s if self._target._is_timeout_typed else DEFAULT_LIMIT_S
+        limit_s = self._target.timeout_s if self._target.is_timeout_typed else DEFAULT_LIMIT_S
         quota = QuotaWait(limit_s, partial(self._recheck_topic, plan), stages.hear)
         context = ApplyContext(self.admin, self._wait_policy, self._target.timeout_s, stages.hear, quota)
         result, detail = "unknown", "ktui exited before the outcome was known"

@@ -26,7 +26,7 @@ async def inheritor_warnings(
     if not config_warnings({}, changes):
         return []
     client, is_strict = context.admin.client, min_isr_strictness([context.identity.release])
-    topics = await context.admin.describe_topics(sorted(await client._topic_names()))
+    topics = await context.admin.describe_topics(sorted(await client.topic_names()))
     keys = sorted({*changes, "cleanup.policy", "retention.ms", "retention.bytes"})
     warned: defaultdict[str | None, list[str]] = defaultdict(list)
     for name, configs in (await client.configs_of_topics(list(topics), keys)).items():

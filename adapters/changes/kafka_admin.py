@@ -134,8 +134,8 @@ class BrokerAdmin:
 
         On a small, distant cluster, it starts with the last known brokers, and starts over if Metadata lists others.
         """
-        known = self.client._known_brokers()
-        if self.client._pipelines_reads and 0 < len(known) <= _MAX_BROKERS_CHECKED:
+        known = self.client.known_brokers()
+        if self.client.pipelines_reads and 0 < len(known) <= _MAX_BROKERS_CHECKED:
             with _in_background(read(known, None)) as early:
                 header = await self.client.metadata()
                 if {broker.id for broker in header.brokers} == set(known):
@@ -147,7 +147,7 @@ class BrokerAdmin:
     async def _describe_on(
         self, name: str, live: Sequence[int], controller: int | None
     ) -> Sequence[TopicDescription | None]:
-        current = (broker for broker in live if not self.client._is_stale(broker))
+        current = (broker for broker in live if not self.client.is_stale(broker))
         # The controller propagates changes to the other brokers, so it knows of them first.
         brokers = sorted(current, key=lambda broker: broker != controller)
         describe = partial(
@@ -239,7 +239,7 @@ class BrokerAdmin:
 
     async def writer(self, topic: TopicDescription) -> TopicWriter:
         """Create a buffered writer for the topic that respects its `max.message.bytes`, if that can be read."""
-        largest = topic._max_message_bytes
+        largest = topic.max_message_bytes
         if largest is None:
             largest = unknown_to_none(await best_effort(self._max_message_bytes(topic.name)))
         return BufferedWriter(Producer(self.client, timeout_s=self._timeout_s), topic, largest_batch=largest)

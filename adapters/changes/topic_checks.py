@@ -32,7 +32,7 @@ async def require_topic(
     """
     topic = await admin.topic(name)
     if topic is None:
-        raise _topic_missing_error(name, await admin.client._doubt_about(name))
+        raise _topic_missing_error(name, await admin.client.doubt_about(name))
     if topic_id is not None and topic.id != topic_id:
         raise topic_recreated_error(name, topic_id, topic)
     return topic if allows_dispute else undisputed(topic)

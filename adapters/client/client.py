@@ -119,16 +119,16 @@ class KafkaClient:
         self._is_urgent = is_urgent
         self._failover_s = _FAILOVER_S
 
-    def _limit_failover(self, timeout_s: float) -> None:
+    def limit_failover(self, timeout_s: float) -> None:
         """Wait no longer than the user's own timeout for the successor of a dead controller."""
         self._failover_s = timeout_s
 
     @property
-    def _pipelines_reads(self) -> bool:
+    def pipelines_reads(self) -> bool:
         """Whether concurrent reads share a round trip to a distant cluster, so that it pays to send them early."""
-        return isinstance(self._pool, BrokerPool) and self._pool._pipelines_reads
+        return isinstance(self._pool, BrokerPool) and self._pool.pipelines_reads
 
-    def _known_brokers(self) -> list[int]:
+    def known_brokers(self) -> list[int]:
         """Return the brokers that the latest metadata listed, if the pool keeps them."""
         return list(self._pool.known()) if isinstance(self._pool, BrokerPool) else []
 
@@ -136,7 +136,7 @@ class KafkaClient:
         """Return the live brokers, the cluster ID and the controller that Metadata names."""
         return (await self._request_metadata(self._any_link(Lane.READ), [])).header
 
-    async def _topic_names(self, *, only_degraded: bool = False) -> list[str]:
+    async def topic_names(self, *, only_degraded: bool = False) -> list[str]:
         """Download the metadata of all topics, and return their names, or only those with an unhealthy partition."""
         raw = await self.on_any_broker(ApiKey.METADATA, partial(fetch_metadata, topics=None), is_large=True)
         topics = (await run_steps(MetadataDecoder().decode_named(raw))).topics
@@ -176,20 +176,20 @@ class KafkaClient:
         ).run()
         return confirmation.view.metadata, confirmation
 
-    async def _avoiding_stale_brokers(self, read: Callable[[], Awaitable[T]]) -> T:
+    async def avoiding_stale_brokers(self, read: Callable[[], Awaitable[T]]) -> T:
         """Run a read while the list of brokers is confirmed, and again if that exposes a stale broker."""
         return (await read_confirmed(self._pool, (), read, timeout_s=self._timeout_s))[0]
 
-    def _is_stale(self, broker: int) -> bool:
+    def is_stale(self, broker: int) -> bool:
         """Return whether a broker is known to serve stale metadata."""
         pool = self._pool
-        return isinstance(pool, BrokerPool) and pool.address_of(broker) in pool.choice._stale.addresses
+        return isinstance(pool, BrokerPool) and pool.address_of(broker) in pool.choice.stale.addresses
 
     async def _reject_stale(self, broker: int) -> None:
         """Raise NoResponseError if a broker that is about to get a change is stale, and has not caught up since."""
-        if self._is_stale(broker):
+        if self.is_stale(broker):
             await before_change(self._confirmed_metadata())
-        if self._is_stale(broker):
+        if self.is_stale(broker):
             raise stale_broker_error(f"broker {broker}")
 
     async def describe_topic(
@@ -198,11 +198,11 @@ class KafkaClient:
         """Return one topic, or None if it does not exist. Raises AuthorizationError without Describe on it."""
         return topic_or_none((await self.describe_topics([name], broker=broker, timeout_s=timeout_s))[name])
 
-    async def _describe_on_all_brokers(self, name: str) -> TopicDescription | RequestError:
+    async def describe_on_all_brokers(self, name: str) -> TopicDescription | RequestError:
         """Return a topic or its error, waiting for each live replica until its request times out."""
         return describe_all([name], *await self._confirmed_metadata([name], is_thorough=True))[name]
 
-    async def _doubt_about(self, name: str) -> Doubt | None:
+    async def doubt_about(self, name: str) -> Doubt | None:
         """Return why the brokers do not confirm that a topic is missing, or None if they do or cannot be asked."""
         if isinstance(self._pool, BrokerPool) and topic_name_error(name) is None:
             with suppress(AdapterError):
@@ -456,9 +456,9 @@ class KafkaClient:
         """Send a request to whichever broker responds. Set `is_large` if the response covers every topic."""
         return await send(self._any_link(lane_for(api, is_large=is_large)))
 
-    async def _alongside_reads(self, api: ApiKey, send: Send[T]) -> T:
+    async def alongside_reads(self, api: ApiKey, send: Send[T]) -> T:
         """Send a change that is harmless to repeat to any broker, without waiting for pipelined reads to finish."""
-        if self._pipelines_reads:
+        if self.pipelines_reads:
             return await send(self._any_link(Lane.FORWARD))
         return await self.on_any_broker(api, send)
 

@@ -176,7 +176,7 @@ class Producer:
         send = partial(init, transactional_id=None)
         try:
             return await before_change(
-                self._retry(partial(self._client._alongside_reads, ApiKey.INIT_PRODUCER_ID, send))
+                self._retry(partial(self._client.alongside_reads, ApiKey.INIT_PRODUCER_ID, send))
             )
         except (AuthorizationError, NotSupportedError):
             return NO_PRODUCER_ID  # Before Kafka 2.8, a producer ID requires IdempotentWrite on the cluster.

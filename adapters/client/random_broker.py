@@ -13,7 +13,7 @@ from ktui._adapters.client.connections.blocking.guard import unanswered_brokers
 from ktui._adapters.client.connections.lane import Lane
 from ktui._adapters.client.connections.pool import BrokerPool
 from ktui._adapters.client.connections.race import first_success
-from ktui._adapters.client.requests.cluster_id import _brokers_named_at_verification, read_cluster_id
+from ktui._adapters.client.requests.cluster_id import brokers_named_at_verification, read_cluster_id
 from ktui._adapters.common.addresses import Address
 from ktui._adapters.common.errors import AdapterError
 
@@ -22,7 +22,7 @@ _MAX_TRIED: Final = 3
 
 
 def live_brokers(pool: BrokerPool) -> Mapping[int, Address]:
-    return pool.known() or _brokers_named_at_verification(pool)
+    return pool.known() or brokers_named_at_verification(pool)
 
 
 class RandomBroker:
@@ -38,7 +38,7 @@ class RandomBroker:
         """Return a broker that has just responded, or None if none does at its advertised address."""
         async with self._lock:
             pool, brokers = self._pool, live_brokers(self._pool)
-            stale, blocked = pool.choice._avoided(), unanswered_brokers(self._cluster_id)
+            stale, blocked = pool.choice.avoided(), unanswered_brokers(self._cluster_id)
             ids = [broker for broker, address in brokers.items() if address not in stale]
             random.shuffle(ids)
             ids.sort(key=lambda broker: (broker in blocked, broker != self._chosen))

@@ -72,12 +72,12 @@ class PartitionReader:
         """`retry` overrides the client's policy for fetches."""
         self.topic = FetchedTopic(topic.name, topic.id)
         self.partitions = range(topic.partition_count if isinstance(topic, Topic) else len(topic.partitions))
-        self._client = client
-        self._description = topic
+        self.client = client
+        self.description = topic
         self._fetcher = Fetcher(
             client, [topic], read_committed=read_committed, max_throttle_s=max_throttle_s, retry=retry
         )
-        self._leaders = self._fetcher.leaders
+        self.leaders = self._fetcher.leaders
         self._read_committed = read_committed
 
     @classmethod
@@ -93,15 +93,15 @@ class PartitionReader:
     ) -> dict[int, int | AdapterError]:
         """Return an offset or an error for each partition. LATEST is the end of what this reader can fetch."""
         read_committed = self._read_committed and at == OffsetSpec.LATEST
-        results = await self._client.list_offsets(
-            self._topic_partitions(partitions), at, self._leaders, read_committed=read_committed
+        results = await self.client.list_offsets(
+            self._topic_partitions(partitions), at, self.leaders, read_committed=read_committed
         )
         return {partition: result for (_, partition), result in results.items()}
 
     async def first_timestamps(self, partitions: Iterable[int]) -> dict[int, int]:
         """Return the timestamp in ms of each partition's first record, omitting those that cannot be read."""
         name = self.topic.name
-        search = await self._client.search_offsets({name: list(partitions)}, 0, self._leaders)
+        search = await self.client.search_offsets({name: list(partitions)}, 0, self.leaders)
         return {partition: record.timestamp_ms for partition, record in search.found[name].items()}
 
     async def ranges(
@@ -109,7 +109,7 @@ class PartitionReader:
     ) -> dict[int, ReadableRange | AdapterError]:
         """Return the readable offsets or an error for each of these partitions, or for all of them."""
         keys = self._topic_partitions(self.partitions if partitions is None else partitions)
-        logs = {key[1]: log for key, log in (await self._client.offset_ranges(keys, self._leaders)).items()}
+        logs = {key[1]: log for key, log in (await self.client.offset_ranges(keys, self.leaders)).items()}
         # The last stable offsets come second, so that a record produced in between does not look held back.
         known = [partition for partition, log in logs.items() if isinstance(log, OffsetRange)]
         stable = await self.list_offsets(known, OffsetSpec.LATEST) if self._read_committed else {}

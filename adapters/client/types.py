@@ -58,9 +58,9 @@ class TopicDescription:
     """The topic ID, or None if the broker does not report topic IDs (before Kafka 2.8)."""
     is_internal: bool
     partitions: tuple[Partition, ...]
-    _max_message_bytes: int | None = field(compare=False, default=None)
+    max_message_bytes: int | None = field(compare=False, default=None)
     """The topic's max.message.bytes, if the caller has read it. Metadata does not report it."""
-    _doubt: Doubt | None = field(compare=False, default=None)
+    doubt: Doubt | None = field(compare=False, default=None)
     """The reason why other brokers did not confirm the description, if they were asked."""
 
     @property

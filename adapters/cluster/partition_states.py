@@ -121,7 +121,7 @@ def stalled_partitions(topic: Topic, stalls: Stalls | None) -> list[int]:
 
 def offline_partitions(topic: Topic) -> list[int]:
     """Return the indexes of the topic's offline partitions, in order."""
-    troubles = topic.troubles() if topic.health.offline else ()
+    troubles = topic.unhealthy_partitions() if topic.health.offline else ()
     return [index for index, which in troubles if which is PartitionClass.OFFLINE]
 
 
@@ -132,7 +132,7 @@ def has_problem(topic: Topic, stalls: Stalls | None) -> bool:
 
 def problem_partitions(topic: Topic, stalls: Stalls | None) -> list[int]:
     """Return the indexes of the topic's partitions that are stalled or have a class other than OK, in order."""
-    unhealthy = [index for index, _ in topic.troubles()] if topic.health.troubled else []
+    unhealthy = [index for index, _ in topic.unhealthy_partitions()] if topic.health.troubled else []
     return sorted({*unhealthy, *stalled_partitions(topic, stalls)}) if stalls else unhealthy
 
 

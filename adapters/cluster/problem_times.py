@@ -54,7 +54,7 @@ class _UnhealthyTopicHistory:
             known = {}
             if isinstance(before, _UnhealthyTopicHistory):
                 before = before.reclassify(self.topic.settings)
-            for index, partition_class in self.topic.troubles():
+            for index, partition_class in self.topic.unhealthy_partitions():
                 previous_entry = before.get(index)
                 known[index] = (
                     previous_entry
@@ -71,7 +71,7 @@ class _UnhealthyTopicHistory:
         """
         if settings.min_isr is None or self.topic.settings.min_isr is not None:
             return self.known
-        unhealthy = self.topic.with_settings(settings).troubles()
+        unhealthy = self.topic.with_settings(settings).unhealthy_partitions()
         return {
             index: (partition_class, self.known.get(index, _NOT_SEEN)[1])
             for index, partition_class in unhealthy
@@ -150,7 +150,7 @@ class PartitionProblemTracker:
             self._by_topic = by_topic
             self.current = ProblemsSince(by_topic)
 
-    def troubles(self) -> dict[str, tuple[UnhealthyPartition, ...]]:
+    def unhealthy_partitions(self) -> dict[str, tuple[UnhealthyPartition, ...]]:
         """Return all tracked unhealthy partitions, by topic."""
         return {
             name: tuple(
@@ -161,7 +161,7 @@ class PartitionProblemTracker:
         }
 
     def recall(self, troubles: Mapping[str, tuple[UnhealthyPartition, ...]]) -> None:
-        """Restore the start times that another tracker exported with `troubles`."""
+        """Restore the start times that another tracker exported with `unhealthy_partitions`."""
         self._restored = {
             name: {index: (partition_class, since) for index, partition_class, since in known}
             for name, known in troubles.items()

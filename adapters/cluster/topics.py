@@ -129,7 +129,7 @@ class Topic:
             return PartitionClass.OK
         return classify_partition(partition, self.settings.min_isr, self.settings.is_strict)
 
-    def troubles(self) -> Iterator[tuple[int, PartitionClass]]:
+    def unhealthy_partitions(self) -> Iterator[tuple[int, PartitionClass]]:
         """Yield the index and class of each loaded partition that is not OK."""
         table = b"" if self.is_deleting else _table_to_classify(self)
         return unhealthy_partitions(table, self.settings.min_isr, self.settings.is_strict)

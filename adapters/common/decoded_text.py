@@ -67,7 +67,7 @@ class DecodedText:
     """The codec with which the application compressed the data, if any."""
     _inner: DecodedText | None = field(default=None, compare=False, repr=False)
     """The key inside a window."""
-    _reader: SchemaReader | None = field(default=None, compare=False, repr=False)
+    reader: SchemaReader | None = field(default=None, compare=False, repr=False)
     _underlying: Callable[[], str] | None = field(default=None, compare=False, repr=False)
     """A function that returns the JSON without Connect's logical types and without type names, if that can differ."""
     _is_escaped: bool = field(default=False, compare=False, repr=False)

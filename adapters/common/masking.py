@@ -102,7 +102,7 @@ NO_MASKS: Final = Masks()
 
 def _without_branch_names(path: Sequence[PathStep], reading: DecodedText) -> list[tuple[PathStep, ...]]:
     """Return the path, and what it means if some of its steps name union branches, as in Avro's JSON encoding."""
-    names = frozenset() if reading._reader is None else reading._reader._branch_names
+    names = frozenset() if reading.reader is None else reading.reader._branch_names
     return _skip_names(tuple(path), names, names & {reading.type_name, reading.short_type})
 
 

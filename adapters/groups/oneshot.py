@@ -100,7 +100,7 @@ class GroupReader(GroupLister):
         store = GroupStore()
         store.in_sight = frozenset(group.name for group in groups)
         with EarlyRecords(self._pool, timeout_s=self._timeout_s) as records:
-            fetches_early = over_s is None and self._client._pipelines_reads
+            fetches_early = over_s is None and self._client.pipelines_reads
             await self._poll(groups, store, records if fetches_early else None)
             if over_s is not None:
                 await self._observe(groups, store, over_s)
@@ -257,7 +257,7 @@ class GroupReader(GroupLister):
 
     async def _read_coordinator(self, broker: int, groups: Sequence[GroupListing]) -> dict[str, GroupReport]:
         """Read the members and offsets of one coordinator's groups."""
-        shares = batches(groups, GROUPS_PER_REQUEST) if self._client._pipelines_reads else (groups,)
+        shares = batches(groups, GROUPS_PER_REQUEST) if self._client.pipelines_reads else (groups,)
         responses = await self._client.on_broker(
             ApiKey.DESCRIBE_GROUPS,
             broker,

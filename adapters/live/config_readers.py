@@ -27,9 +27,9 @@ class ConfigReaders:
         self.topic_ids: Mapping[str, bytes | None] = {}
         self.current: TopicConfigReader | None = None
         self._closing: list[asyncio.Task[None]] = []
-        self.policy = pool.guard._policy
+        self.policy = pool.guard.policy
         self.policy.is_overridden = target.configs_from_brokers
-        pool._config_reader, pool._on_close = self.get, self._close
+        pool.config_reader, pool.on_close = self.get, self._close
 
     def get(self) -> TopicConfigReader:
         if self.current is None or self.current.identity is not self._pool.identity:

@@ -99,8 +99,8 @@ class LiveCluster(Generic[Maker]):
             controllers=self.controllers,
             has_no_controller=lambda: self.pictures.snapshot().has_no_controller,
         )
-        if self.target._is_timeout_typed:
-            admin.client._limit_failover(self.target.timeout_s)
+        if self.target.is_timeout_typed:
+            admin.client.limit_failover(self.target.timeout_s)
         return ChangeExecutor(
             admin,
             self.target,
@@ -387,7 +387,7 @@ def make_cluster(
     pictures.set_limits(target.limits)
     brokers = create_broker_lookup(target, ahead.pool if ahead else None)
     pool, zookeeper_access = brokers.pool, brokers.zookeeper
-    pool.guard._policy.role = role  # The pool of a head start is older than the cluster.
+    pool.guard.policy.role = role  # The pool of a head start is older than the cluster.
     controllers = _controller_pool(target, pool)
     poll = PollSource(
         target,

@@ -180,7 +180,7 @@ class Feed:
 
     def _publish(self, state: ClusterState) -> None:
         """Pass a new cluster state to `witness` and to the subscriber."""
-        if self.cluster.target._guarded_profiles:
+        if self.cluster.target.guarded_profiles:
             from ktui._adapters.client.connections.guarded_profiles import with_masks
 
             self.cluster.target = with_masks(self.cluster.target, state.snapshot.cluster_id)

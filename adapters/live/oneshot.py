@@ -93,10 +93,10 @@ class OpenCluster:
         """What other brokers made of the metadata in the first snapshot."""
         is_report = METADATA_NOTES.get() is not None and not for_change
         self._needs_confirmation = not cluster.poll.state.scope.follows_changes or (
-            is_report and cluster.pool.guard._policy.role is Role.COMMAND
+            is_report and cluster.pool.guard.policy.role is Role.COMMAND
         )
         self._is_cross_checked = False
-        if cluster.pool.guard._policy.role is not Role.STATUS:  # `status` checks the controller's address.
+        if cluster.pool.guard.policy.role is not Role.STATUS:  # `status` checks the controller's address.
             cluster.poll.controller._direct_after_s = _SHORT_COMMAND_S
         self._running = asyncio.create_task(cluster.run(with_connectors=with_connectors))
 
@@ -220,7 +220,7 @@ class OpenCluster:
         with _in_background(self.poll_state.is_oriented.wait()) as oriented:
             await asyncio.wait((complete, oriented), return_when=asyncio.FIRST_COMPLETED)
         snapshot = self.newest()
-        return snapshot if snapshot.mode is Mode.KRAFT and self.pool._pipelines_reads else None
+        return snapshot if snapshot.mode is Mode.KRAFT and self.pool.pipelines_reads else None
 
     async def with_reachability(self, snapshot: ClusterSnapshot) -> ClusterSnapshot:
         """Return the snapshot corrected by direct connection attempts to the brokers.
@@ -387,7 +387,7 @@ class OpenCluster:
         reported = {(fault.what, fault.where) for fault in snapshot.faults}
         timeout_message = f"timed out after {self.target.timeout_s:g} s"
         stuck_before = time.time() - _STUCK_READ_S
-        is_stuck = any(permit.request.sent_at < stuck_before for permit in self.pool.guard._pending_reads)
+        is_stuck = any(permit.request.sent_at < stuck_before for permit in self.pool.guard.pending_reads)
         timeouts = [
             ReadFailure(
                 *key,

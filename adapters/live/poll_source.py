@@ -304,7 +304,7 @@ class PollSource:
         if self._find_brokers is not None and self.state.heard_at is None:
             self.state.pool.set_bootstrap(await self._find_bootstrap_addresses(self._find_brokers))
         async with asyncio.TaskGroup() as group:
-            with self.state.pool._starting():
+            with self.state.pool.starting():
                 for poller in self._pollers:
                     group.create_task(poller.run(), name=f"ask for {poller.what}")
                 if not self.state.target.live_log:

@@ -53,7 +53,7 @@ class TimelineReducer(SnapshotReducer):
             snapshot.taken_at,
             self._brokers.seen,
             self._last_controller,
-            self._problems.troubles(),
+            self._problems.unhealthy_partitions(),
             snapshot.unclean_elections,
         )
 

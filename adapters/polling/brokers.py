@@ -337,7 +337,7 @@ class BrokersPoller(Poller):
                 self._away_at[broker] = self._polled_at
             elif broker in self._away_at:
                 self._fenced_backoffs.pop(broker, None)
-                self.state.pool._renew_connections(broker, opened_before=self._away_at.pop(broker))
+                self.state.pool.renew_connections(broker, opened_before=self._away_at.pop(broker))
 
     def _to_broker(self, described: DescribedBroker) -> Broker:
         """Convert a described broker to a `Broker` that is up, fenced or missing according to the probes."""

@@ -379,7 +379,7 @@ class ControllerPoller(Poller):
         ]
         controllers = [*named, *self._endpoints.values(), *self._configured]
         up = [broker for broker in self.state.up if broker not in self.state._zookeeper_brokers]
-        if not (self._rounds or self.state.scope.follows_changes) and self.state.pool._pipelines_reads:
+        if not (self._rounds or self.state.scope.follows_changes) and self.state.pool.pipelines_reads:
             # The other brokers are still connecting, and cancelling their requests would close those connections.
             up = self.state.nearest_first(up)[:1]
         shift = self._rounds % len(up) if up else 0

@@ -151,7 +151,7 @@ class EachControllerPoller(Poller):
         meters = map(
             self.state.controllers.network.node, filter(None, (*self._voters.values(), *self._unidentified))
         )
-        return any(each._has_responded for each in meters)
+        return any(each.has_responded for each in meters)
 
     async def _look_up_addresses(self) -> None:
         """Look up the controllers' addresses in a broker's configuration, falling back to those that the user named."""
@@ -213,7 +213,7 @@ class EachControllerPoller(Poller):
                 address_text,
                 None if evidence is Evidence.NOTHING else evidence is Evidence.RESPONSE,
                 reason=short_failure_reason(error),
-                _is_hung=self.state.controllers.network.node(address)._is_hung,
+                _is_hung=self.state.controllers.network.node(address).is_hung,
             )
         else:
             result = ControllerProbe(controller, address_text, True, leader_id=leader.id, epoch=leader.epoch)

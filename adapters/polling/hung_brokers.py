@@ -24,10 +24,10 @@ def _find_hung(
     """Yield each hung broker with the addresses that may be its own."""
     network = state.pool.network
     known = {broker: address for broker in suspects if (address := state.pool.address_of(broker))}
-    yield from ((broker, (at,)) for broker, at in known.items() if network.node(at)._is_hung)
+    yield from ((broker, (at,)) for broker, at in known.items() if network.node(at).is_hung)
     # Except for fenced brokers since Kafka 4.0, the cluster gives no address for an inactive broker.
     unknown = set(suspects).difference(known)
     spare = set(state.target.bootstrap_servers).difference(listed, known.values())
-    hung = [address for address in spare if network.node(address)._is_hung]
+    hung = [address for address in spare if network.node(address).is_hung]
     if len(hung) >= len(unknown):
         yield from ((broker, hung) for broker in unknown)

@@ -63,14 +63,14 @@ class LivenessPoller(Poller):
         if not self.state.scope.follows_changes:
             return await super()._poll_forever()
         network = self.state.pool.network
-        network._on_failure = self._on_failed_connection
+        network.on_failure = self._on_failed_connection
         try:
             async with asyncio.TaskGroup() as tasks:
                 tasks.create_task(super()._poll_forever())
                 while True:
                     tasks.create_task(self._probe(await self._suspects.get()))
         finally:
-            network._on_failure = None
+            network.on_failure = None
 
     def _on_failed_connection(self, address: Address, idle_s: float | None) -> None:
         """Probe the broker at an address now, or at the next poll if it has just been probed."""
@@ -161,7 +161,7 @@ class LivenessPoller(Poller):
         """Return whether the error is a response, or an open connection works, as it does at a connection limit."""
         if (evidence := evidence_of(error)) not in (Evidence.CLOSED, Evidence.NO_ROUTE):
             return evidence is Evidence.RESPONSE
-        lane = self.state.pool._idle_lane(broker)
+        lane = self.state.pool.idle_lane(broker)
         return lane is not None and not await self._ping(broker, lane, timeout_s)
 
     async def _is_broker_at_fault(self, broker: int, error: AdapterError, timeout_s: float) -> bool:
@@ -203,7 +203,7 @@ class LivenessPoller(Poller):
 
     def _has_responded(self, broker: int, *, since: float = -inf) -> bool:
         """Return whether a broker has responded at its current address, by default at any time."""
-        return (node := self._meter(broker)) is not None and node._has_responded and node.heard_at >= since
+        return (node := self._meter(broker)) is not None and node.has_responded and node.heard_at >= since
 
     def _set_unreachable(self, broker: int, error: AdapterError) -> None:
         self._unreachable[broker] = time.monotonic()

@@ -16,7 +16,7 @@ from ktui._adapters.client.connections.link import Link
 from ktui._adapters.client.connections.response_times import timed
 from ktui._adapters.client.connections.timeouts import network_timeout
 from ktui._adapters.client.requests.api_versions import ApiVersions, api_versions, detect_mode
-from ktui._adapters.client.requests.cluster_id import _brokers_named_at_verification
+from ktui._adapters.client.requests.cluster_id import brokers_named_at_verification
 from ktui._adapters.client.requests.log_dirs import describe_log_dirs
 from ktui._adapters.client.requests.reassignments import list_reassignments
 from ktui._adapters.cluster.events import ClusterIdentified, LogDirsObserved, MovingChanged, VersionsInferred
@@ -233,9 +233,9 @@ class ModePoller(EachBrokerPoller):
 
     def _connect_ahead(self) -> None:
         """Connect to the brokers of a small cluster a round trip before they are listed. All of them are polled."""
-        brokers = _brokers_named_at_verification(self.state.pool)
+        brokers = brokers_named_at_verification(self.state.pool)
         if len(brokers) <= _MAX_VERIFIED_BROKERS:
-            self.state.pool._connect_ahead(brokers, timeout_s=QUICK_TIMEOUT_S)
+            self.state.pool.connect_ahead(brokers, timeout_s=QUICK_TIMEOUT_S)
 
     def _polled_brokers(self) -> list[int]:
         """Include the brokers outside the scope where that is cheap: their addresses may lead to another cluster."""

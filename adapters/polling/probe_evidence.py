@@ -59,7 +59,7 @@ async def reaches_other_broker(pool: BrokerPool, broker: int, *, timeout_s: floa
     witnesses = sorted(others, key=lambda address: -pool.network.node(address).heard_at)[:_MAX_WITNESSES]
     for address in witnesses:
         try:
-            await pool._probe(address, timeout_s)
+            await pool.probe(address, timeout_s)
         except AdapterError:
             continue
         return True

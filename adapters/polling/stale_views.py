@@ -95,7 +95,7 @@ class StaleViewPoller(Poller):
             self._cut_off.set_stale(self._stale)
             if authority is not None and authority.address is not None:
                 # Otherwise each lane picks any other broker, which may be stale too.
-                self.state.pool.choice._prefer(self.state.pool.endpoint(authority.address))
+                self.state.pool.choice.prefer(self.state.pool.endpoint(authority.address))
         return has_news
 
     def _rejoined_brokers(self) -> set[int]:
@@ -107,7 +107,7 @@ class StaleViewPoller(Poller):
         return {broker for broker in reported if _cut_off_since(snapshot, broker) is None}
 
     def _is_needed(self) -> bool:
-        if self._suspects or self._stale or self.state.pool.choice._stale.behind or self._inactive_brokers():
+        if self._suspects or self._stale or self.state.pool.choice.stale.behind or self._inactive_brokers():
             return True
         if self.state.fault_locations(HUNG):
             return True

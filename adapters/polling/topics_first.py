@@ -26,7 +26,7 @@ class TopicsFirst:
     async def wait(self, active: Collection[int]) -> None:
         """Wait for a poll of the topics that starts now. One that is in flight may be stale."""
         pool = self._state.pool
-        before, self._revision = self._revision, pool.choice._stale.revision
+        before, self._revision = self._revision, pool.choice.stale.revision
         has_switched = before != self._revision
         if has_switched or any(each in self._state.up and each not in active for each in self._state.silent):
             with suppress(TimeoutError):

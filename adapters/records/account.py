@@ -165,7 +165,7 @@ class _Read(Protocol):
     @property
     def has_undecoded(self) -> bool: ...
     @property
-    def _doubt(self) -> Doubt | None: ...
+    def doubt(self) -> Doubt | None: ...
     @property
     def topics(self) -> Sequence[_Read]: ...
     @property
@@ -190,7 +190,7 @@ def account_for(view: _Read) -> ReadAccount:
     read = tuple(place.partition for place in view.places if place.is_read and not _was_never_read(place))
     gaps.sort(key=lambda gap: _RANK[gap.kind])
     is_read_through = _is_read_through(view, gaps)
-    is_confirmed = all(each._doubt is None for each in view.topics or (view,))
+    is_confirmed = all(each.doubt is None for each in view.topics or (view,))
     offsets = OffsetAccount().plus(
         *(place.offsets for topic in view.topics or (view,) for place in topic.places)
     )
@@ -264,8 +264,8 @@ def _partition_gaps(view: _Read) -> Iterator[Gap]:
     selected = [place for place in view.places if place.is_read]
     if view.stopped is not StopReason.DELETED:
         yield from _unavailable_gaps(view, selected)
-    if view._doubt is not None and view._doubt.is_dispute:
-        yield Gap(GapKind.METADATA_DISPUTED, topic, view._doubt.clause)
+    if view.doubt is not None and view.doubt.is_dispute:
+        yield Gap(GapKind.METADATA_DISPUTED, topic, view.doubt.clause)
     yield from _start_gaps(topic, selected)
     yield from _shortfall_gaps(view, selected)
     yield from _skipped_gaps(view, selected)

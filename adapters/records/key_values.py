@@ -44,7 +44,7 @@ def key_value(reading: DecodedText) -> object:
 
 def with_decimals(value: object, reading: DecodedText, name: str = "") -> object:
     """Return a key's value with numbers in place of the strings that its schema calls decimals."""
-    reader = (reading._inner or reading)._reader
+    reader = (reading._inner or reading).reader
     if reader is None or not reader._decimal_fields:
         return value
     if isinstance(value, dict):

@@ -150,7 +150,7 @@ class TailSnapshot:
     """The result so far, if the spec's query is a count."""
     has_undecoded: bool = False
     """Whether the filter may have missed records because it could not decode their keys or values."""
-    _doubt: Doubt | None = None
+    doubt: Doubt | None = None
     """The reason why other brokers have not confirmed the topic's leaders and partitions."""
     _samples: Samples = field(default_factory=dict)
     """The evidence with which a decoder reads these records as the filter did."""

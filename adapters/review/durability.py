@@ -32,5 +32,5 @@ def find_no_spare_replica(facts: TopicFacts, cluster: ClusterFacts) -> Iterator[
 
 
 def _out_of_sync(facts: TopicFacts) -> tuple[int, ...]:
-    rows = (partition_at(facts.topic.table, index) for index, _ in facts.topic.troubles())
+    rows = (partition_at(facts.topic.table, index) for index, _ in facts.topic.unhealthy_partitions())
     return tuple(sorted({broker for row in rows for broker in row.replicas if broker not in row.isr}))

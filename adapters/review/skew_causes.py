@@ -51,10 +51,10 @@ async def with_skew_causes(
 
 def _reject_masked_keys(target: ConnectionConfig | None, topic: str, keys: Sequence[KeyShare] = ()) -> None:
     """Raise AdapterError if the cause would tell a web visitor how many masked keys are equal."""
-    if target is None or target._visitor_masks is None:
+    if target is None or target.visitor_masks is None:
         return
     from ktui._adapters.records.visitors import key_refusal
 
     headers = tuple(header for key in keys for header in key.record.headers)
-    if key_refusal(target._visitor_masks(target.mask_rules), topic, headers):
+    if key_refusal(target.visitor_masks(target.mask_rules), topic, headers):
         raise AdapterError("the web view cannot compare masked keys")

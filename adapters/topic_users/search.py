@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Final
 
 from ktui._adapters.client.connections.codec import ApiKey
 from ktui._adapters.client.connections.timeouts import network_timeout
-from ktui._adapters.client.requests.topic_partitions import _topic_names_with_prefix
+from ktui._adapters.client.requests.topic_partitions import topic_names_with_prefix
 from ktui._adapters.cluster.mirror_topics import (
     OFFSET_TOPICS_PREFIX,
     MirrorLog,
@@ -163,7 +163,7 @@ class UserSearch:
         """Return the names that matter for MirrorMaker, without downloading the metadata of every topic."""
         client = self._sources.client
         try:
-            send = partial(_topic_names_with_prefix, prefix=OFFSET_TOPICS_PREFIX)
+            send = partial(topic_names_with_prefix, prefix=OFFSET_TOPICS_PREFIX)
             names = await client.on_any_broker(ApiKey.DESCRIBE_TOPIC_PARTITIONS, send)
             aliases = {internal.alias for internal in map(parse_mirror_topic, names) if internal}
         except NotSupportedError:

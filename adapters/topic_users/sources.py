@@ -50,5 +50,5 @@ class UserSources:
     async def all_topic_names(self) -> Collection[str]:
         """Return the names of all topics, downloading their metadata if necessary. Raises AdapterError."""
         if self.topic_names is None:
-            self.topic_names = frozenset(await self.once("topics", self.client._topic_names))
+            self.topic_names = frozenset(await self.once("topics", self.client.topic_names))
         return self.topic_names

@@ -29,7 +29,7 @@ def test_console_reads_configs_only_on_request(cluster, found, monkeypatch, tmp_
     monkeypatch.setattr(access, "find_server", AsyncMock(return_value=DialFailure(found, "")))
     client = Librdkafka(cluster.bootstrap_servers)
     feed = Feed(ConnectionConfig(parse_addresses(cluster.bootstrap_servers, "-b")))
-    policy = feed.cluster.pool.guard._policy
+    policy = feed.cluster.pool.guard.policy
 
     def create():
         client.create(name := f"passes-{uuid4().hex[:6]}")

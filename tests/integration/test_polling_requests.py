@@ -26,8 +26,8 @@ async def test_loading_the_cluster_state_sends_at_most_one_full_metadata_request
     cluster: Sandbox, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     # The traffic counters would not do: a slow broker seems distant, and its reads then count towards one lane.
-    send = create_autospec(Endpoint._request, side_effect=Endpoint._request)
-    monkeypatch.setattr(Endpoint, "_request", send)
+    send = create_autospec(Endpoint.request, side_effect=Endpoint.request)
+    monkeypatch.setattr(Endpoint, "request", send)
     started = time.monotonic()
     async with open_cluster(target(cluster.bootstrap_servers)) as opened:
         snapshot = await opened.snapshot()

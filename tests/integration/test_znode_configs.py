@@ -59,7 +59,7 @@ def real(request, tmp_path):
 
 async def read(target, names, role):
     lookup = create_broker_lookup(target)
-    lookup.pool.guard._policy.role = role
+    lookup.pool.guard.policy.role = role
     try:
         return await KafkaClient(lookup.pool, timeout_s=SERVER_PATIENCE_S).configs_of_topics(names, None)
     finally:

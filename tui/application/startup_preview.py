@@ -174,6 +174,6 @@ def create_startup_preview(
     preview = StartupPreview(
         surroundings, size, has_topics=has_topics, has_colours=not terminal.has_no_colour()
     )
-    if target._guarded_profiles:
+    if target.guarded_profiles:
         preview._recognize_profiles(target)
     return preview

@@ -56,7 +56,7 @@ def console(given: dict[str, Any]) -> int:
     if terminal.is_served():
         from ktui._adapters.dlq.visitor_masks import VisitorMasks
 
-        target = replace(target, _visitor_masks=VisitorMasks)
+        target = replace(target, visitor_masks=VisitorMasks)
     if given.get("schema_registry"):
         from ktui._adapters.records.decoding.schemas import validate_registry_url
 
@@ -210,7 +210,7 @@ def _build_settings(target: ConnectionConfig, name: str, config: Config, lock: W
         connection_words=_connection_args(target),
         keymap=config.keymap,
         mask_rules=target.mask_rules,
-        _is_for_visitor=target._visitor_masks is not None,
+        _is_for_visitor=target.visitor_masks is not None,
         schema_registry=target.schema_registry,
         registry_trust=target.trust(target.schema_registry),
         schema_files=target.schema_files,

@@ -56,7 +56,7 @@ def warn_of_unmasked_visitors(target: ConnectionConfig) -> None:
     # With a broken config file no console starts, so nothing is exposed.
     target = with_known_profiles(target, lambda _: None)
     is_identified = target.name or target.expect_cluster_id
-    for profile in recognize(target, target.expect_cluster_id) if is_identified else target._guarded_profiles:
+    for profile in recognize(target, target.expect_cluster_id) if is_identified else target.guarded_profiles:
         if not set(profile.mask_rules) <= set(with_masks(target, profile.cluster_id or "").mask_rules):
             print_note(
                 f"If this is the cluster of profile {profile.name}, visitors can read the data that the profile "
@@ -70,7 +70,7 @@ async def settle_masks(brokers: BrokerLookup, topics: str, warn: Warn = print_no
     Raises AdapterError, after closing the lookup.
     """
     target, identity = with_known_profiles(brokers.target, warn), brokers.pool.identity
-    if any(profile.mask_rules for profile in target._guarded_profiles):
+    if any(profile.mask_rules for profile in target.guarded_profiles):
         try:
             await brokers.find_once()
             client = KafkaClient(brokers.pool, timeout_s=target.timeout_s)

@@ -131,7 +131,7 @@ def _target_without_profile(given: dict[str, Any]) -> ConnectionConfig:
         allows_writes=given["allow_writes"],
         expect_cluster_id=given["expect_cluster_id"],
         timeout_s=given["timeout_s"],
-        _is_timeout_typed=is_on_command_line("timeout_s"),
+        is_timeout_typed=is_on_command_line("timeout_s"),
         configs_from_brokers=bool(given.get("configs_from_brokers")),
     )
 
@@ -170,7 +170,7 @@ def _target_with_profile(profile: Profile, given: dict[str, Any]) -> ConnectionC
         is_read_only=overrides.is_read_only or (base.is_read_only and not overrides.allows_writes),
         allows_writes=overrides.allows_writes or base.allows_writes,
         timeout_s=overrides.timeout_s,
-        _is_timeout_typed=overrides._is_timeout_typed,
+        is_timeout_typed=overrides.is_timeout_typed,
         configs_from_brokers=overrides.configs_from_brokers or base.configs_from_brokers,
     )
 

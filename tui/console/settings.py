@@ -87,7 +87,7 @@ class ConsoleSettings:
 
     def _for_cluster(self, cluster_id: str | None) -> ConsoleSettings:
         """Return the settings with the safeguards that profiles enforce on this cluster, and engage their lock."""
-        if self._target is None or not self._target._guarded_profiles:
+        if self._target is None or not self._target.guarded_profiles:
             return self
         from ktui._adapters.client.connections.guarded_profiles import recognize, with_safeguards
 

@@ -41,7 +41,7 @@ def with_guarded_profiles(target: ConnectionConfig, profiles: Mapping[str, Profi
         if one.cluster_id or one.shares_address
         if one.is_read_only or one.is_locked or one.protected_topics or one.mask_rules
     )
-    return with_masks(replace(target, _guarded_profiles=guarded), None) if guarded else target
+    return with_masks(replace(target, guarded_profiles=guarded), None) if guarded else target
 
 
 def _endpoints(cluster: Profile | ConnectionConfig) -> set[tuple[str, int, str]]:

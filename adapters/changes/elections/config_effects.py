@@ -125,7 +125,7 @@ async def _find_under_min_isr(admin: AdminClient, owner: ConfigOwner, min_isr: i
 async def _read_degraded(admin: AdminClient, owner: ConfigOwner) -> dict[TopicPartition, Partition]:
     """Return the partitions without a leader or a full ISR, of one topic or else of the whole cluster."""
     is_topic = owner.kind is ConfigResourceType.TOPIC
-    names = [owner.name] if is_topic else await admin.client._topic_names(only_degraded=True)
+    names = [owner.name] if is_topic else await admin.client.topic_names(only_degraded=True)
     return {
         (name, row.index): row
         for name, topic in (await admin.describe_topics(names)).items()

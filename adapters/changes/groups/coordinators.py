@@ -124,8 +124,8 @@ async def search_groups(
 async def _list_all_groups(admin: AdminClient) -> tuple[dict[str, GroupListing], list[int]]:
     """Return all groups by name, and the brokers that did not respond."""
     # The first listing counts, and a stale broker still lists the groups that it no longer coordinates.
-    identity = await admin.client._avoiding_stale_brokers(admin.identity)
-    brokers = sorted(identity.brokers, key=admin.client._is_stale)
+    identity = await admin.client.avoiding_stale_brokers(admin.identity)
+    brokers = sorted(identity.brokers, key=admin.client.is_stale)
     refusals: list[AdapterError] = []
 
     async def groups_of(broker: int) -> Sequence[GroupListing]:

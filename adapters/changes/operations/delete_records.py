@@ -363,7 +363,7 @@ async def _confirm_deletions(
     partitions = [
         (topic.name, row.index)
         for row in topic.partitions
-        if row.index in indexes and (topic._doubt is None or len(row.replicas) == 1)
+        if row.index in indexes and (topic.doubt is None or len(row.replicas) == 1)
     ]
     first = known_values(await admin.client.list_offsets(partitions, OffsetSpec.EARLIEST, LeaderMap([topic])))
     return {

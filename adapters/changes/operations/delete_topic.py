@@ -211,8 +211,8 @@ async def _expecting_no_writes(
         # A leader that is cut off still reports its old end offsets, and may be the first to respond.
         is_thorough = bool(seen) and not may_grow and _has_thorough_check(change)
         now = await topic_to_delete(admin, change, is_thorough=is_thorough)
-        doubt = now._doubt
-        if doubt and not doubt.is_covered_by(topic._doubt) and looks_idle and not change.ignores_dispute:
+        doubt = now.doubt
+        if doubt and not doubt.is_covered_by(topic.doubt) and looks_idle and not change.ignores_dispute:
             raise unreadable_error(f"the records of {topic.name}", doubt.reason)
         return await _known_ranges(admin, now, context.target.timeout_s)
 

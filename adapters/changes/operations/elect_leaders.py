@@ -136,7 +136,7 @@ class ElectLeadersOperation(Operation[ElectLeaders]):
         if len(rejected) == len(requested):
             key, result = next(iter(rejected.items()))
             raise RequestError(
-                result.code, result.code_name, f"No leader was changed: {result._text_for(key)}."
+                result.code, result.code_name, f"No leader was changed: {result.text_for(key)}."
             )
         if lost is None:
             context.report_waiting("Election accepted. Waiting for the brokers to report the new leaders.")
@@ -158,7 +158,7 @@ class ElectLeadersOperation(Operation[ElectLeaders]):
             unknown=f"It is unknown whether the leaders will change: {reason}.",
             unconfirmed=f"The election was accepted, but {reason}.",
             is_complete=done == len(requested),
-            notes=tuple(f"{result._text_for(key)}." for key, result in list(rejected.items())[:10]),
+            notes=tuple(f"{result.text_for(key)}." for key, result in list(rejected.items())[:10]),
         )
 
 

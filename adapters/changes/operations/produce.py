@@ -313,7 +313,7 @@ def starting_writer(admin: AdminClient, plan: ChangePlan) -> Iterator[ChangePlan
         await writer.start()
         return writer
 
-    if plan.refusals or not admin.client._pipelines_reads:
+    if plan.refusals or not admin.client.pipelines_reads:
         yield plan
         return
     with _in_background(start()) as started:
@@ -324,7 +324,7 @@ async def _create_writer(admin: AdminClient, change: Produce) -> TopicWriter:
     assert change.seen is not None
     planned_limit = change.configs.get("max.message.bytes", "")
     largest = int(planned_limit) if planned_limit.isdecimal() else None
-    return await admin.writer(replace(change.seen, _max_message_bytes=largest))
+    return await admin.writer(replace(change.seen, max_message_bytes=largest))
 
 
 async def _read_configs(admin: AdminClient, topic: str) -> dict[str, str]:

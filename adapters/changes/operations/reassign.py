@@ -334,14 +334,14 @@ class ReassignOperation(Operation[Reassign]):
             if len(rejected) == len(change.moves):
                 key, result = next(iter(rejected.items()))
                 raise RequestError(
-                    result.code, result.code_name, f"Nothing was reassigned: {result._text_for(key)}."
+                    result.code, result.code_name, f"Nothing was reassigned: {result.text_for(key)}."
                 )
         except AdapterError as error:
             notes = (await throttle.remove()).notes
             if notes:
                 raise with_message(error, " ".join((f"{str(error).rstrip('.')}.", *notes))) from error
             raise
-        notes = tuple(f"Could not reassign {result._text_for(key)}." for key, result in rejected.items())
+        notes = tuple(f"Could not reassign {result.text_for(key)}." for key, result in rejected.items())
         accepted = {key: new for key, new in change.moves.items() if key not in rejected}
         if change.waits:
             evidence = await _wait_for_completion(context, change, accepted, throttle, lost)
@@ -600,7 +600,7 @@ def _offline_warnings(change: Reassign, topics: TopicMap) -> Iterator[str]:
         (name, index)
         for name in {name for name, _ in change.moves}
         if (topic := topics.get(name)) is not None and topic.health.offline
-        for index, which in topic.troubles()
+        for index, which in topic.unhealthy_partitions()
         if which is PartitionClass.OFFLINE and (name, index) in change.moves
     ]
     if offline:

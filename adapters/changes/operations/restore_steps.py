@@ -154,7 +154,7 @@ class RestoreRun:
             raise AdapterError("the topic was deleted.")
         if topic.id and written_to.id and topic.id != written_to.id:
             raise AdapterError("the topic was deleted and recreated, so it may lack records.")
-        if topic._doubt is not None and topic._doubt.is_dispute:  # A stale leader reports old end offsets.
+        if topic.doubt is not None and topic.doubt.is_dispute:  # A stale leader reports old end offsets.
             return None
         ranges = await best_effort(read_ranges(admin, topic), within_s=timeout_s)
         if ranges is UNKNOWN:

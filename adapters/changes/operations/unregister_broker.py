@@ -146,7 +146,7 @@ def _offline_warnings(broker: int, topics: TopicMap) -> Iterator[str]:
         (topic.name, index)
         for topic in topics
         if topic.health.offline
-        for index, which in topic.troubles()
+        for index, which in topic.unhealthy_partitions()
         if which is PartitionClass.OFFLINE and broker in partition_at(topic.table, index).replicas
     ]
     if offline:

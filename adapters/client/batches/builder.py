@@ -57,7 +57,7 @@ class BatchBuilder:
         """The size that brokers compare with max.message.bytes."""
         self.is_compressed = False
         self._capacity = capacity
-        self._codec = 0
+        self.codec = 0
         self._records = bytearray()
         self._first_timestamp = self._max_timestamp = -1
 
@@ -107,14 +107,14 @@ class BatchBuilder:
             if BATCH_HEADER_BYTES + len(smaller) <= limit:
                 codec, records = ZSTD, smaller
         if len(records) < len(self._records):
-            self._codec, self._records, self.is_compressed = codec, bytearray(records), True
+            self.codec, self._records, self.is_compressed = codec, bytearray(records), True
             self.size = BATCH_HEADER_BYTES + len(records)
 
     def build(self, producer: ProducerId, sequence: int, *, is_transactional: bool) -> bytes:
         """Return the encoded batch. `sequence` is the number of records already written to the partition."""
         header = struct.pack(
             ">hiqqqhii",
-            self._codec | (_TRANSACTIONAL if is_transactional else 0),
+            self.codec | (_TRANSACTIONAL if is_transactional else 0),
             self.count - 1,
             self._first_timestamp,
             self._max_timestamp,

@@ -17,7 +17,7 @@ from ktui._adapters.client.connections.link_pool import LinkPool
 from ktui._adapters.client.connections.network_meter import NetworkMeter
 from ktui._adapters.client.connections.pool import BrokerPool
 from ktui._adapters.client.connections.stale_brokers import StaleBrokers
-from ktui._adapters.client.requests.cluster_id import _brokers_named_at_verification
+from ktui._adapters.client.requests.cluster_id import brokers_named_at_verification
 from ktui._adapters.client.requests.metadata.decoder import NamedMetadata
 from ktui._adapters.client.requests.metadata.named import read_named_metadata
 from ktui._adapters.cluster.topic_names import topic_name_error
@@ -56,7 +56,7 @@ class MetadataCheck:
     ) -> None:
         self._links = pool
         self._pool = pool if isinstance(pool, BrokerPool) else None
-        self._stale = self._pool.choice._stale if self._pool else StaleBrokers()
+        self._stale = self._pool.choice.stale if self._pool else StaleBrokers()
         self._network = self._pool.network if self._pool else NetworkMeter()
         # A stale broker is cleared only once it agrees on the topic that exposed it.
         evidence = (entry.topic for entry in self._stale.behind.values() if entry.topic)
@@ -99,16 +99,16 @@ class MetadataCheck:
         await link.versions()
         address = _address_of(link)
         with WitnessRound(self._read_witness, self._network) as witnesses:
-            witnesses.ask(self._choose(self._known_brokers(), {address}))
+            witnesses.request_from(self._choose(self._known_brokers(), {address}))
             metadata = await self._read(link)
             # If the link has changed brokers, it is unknown which one sent the response.
             first = self._view(metadata, address if _address_of(link) == address else None)
             self._links.learn(first.brokers)
             on_first(first)
-            witnesses.ask(self._unlisted_addresses(first))
+            witnesses.request_from(self._unlisted_addresses(first))
             needed = 2 if first.broker is None else 1
             for _ in range(_MAX_REPLACEMENTS + 1):
-                witnesses.ask(
+                witnesses.request_from(
                     self._choose(first.brokers, {first.address, *(witnesses.contacted - self._silent)})
                 )
                 await self._wait(witnesses, first, needed=needed)
@@ -120,8 +120,10 @@ class MetadataCheck:
         """Ask the same brokers again, and replace the stale ones with others that the best view lists."""
         senders = [view.address for view in previous.views if view.address]
         with WitnessRound(self._read_witness, self._network) as witnesses:
-            witnesses.ask(address for address in senders if address not in self._silent)
-            witnesses.ask(self._choose(previous.best.brokers, {view.address for view in previous.current}))
+            witnesses.request_from(address for address in senders if address not in self._silent)
+            witnesses.request_from(
+                self._choose(previous.best.brokers, {view.address for view in previous.current})
+            )
             await self._wait(witnesses, previous.best, needed=len(senders))
             # What a broker has reported remains evidence if it falls silent.
             views = [*witnesses.views, *(view for view in previous.views if view.address in self._silent)]
@@ -148,7 +150,7 @@ class MetadataCheck:
         if self._pool is None:
             return {}
         if not self._pool.known():
-            self._pool.learn(_brokers_named_at_verification(self._pool))
+            self._pool.learn(brokers_named_at_verification(self._pool))
         self._ids |= {address: broker for broker, address in self._pool.known().items()}
         return self._pool.known()
 
@@ -174,7 +176,7 @@ class MetadataCheck:
         if self._pool is None or len(view.brokers) != 1 or not self._has_witnesses:
             return []
         absent = view.replicas(self._requested).difference(view.brokers)
-        addresses = [*map(self._pool.address_of, absent), *self._pool._bootstrap] if absent else []
+        addresses = [*map(self._pool.address_of, absent), *self._pool.bootstrap] if absent else []
         return [
             each for each in addresses if each and each != view.address and each not in self._stale.overdue
         ]
@@ -213,7 +215,7 @@ class MetadataCheck:
             and comparison.is_decisive
             and (confirmation.stale or comparison.dissenting)
         ):
-            self._pool.choice._prefer(self._pool.endpoint(best.address))
+            self._pool.choice.prefer(self._pool.endpoint(best.address))
 
 
 async def read_confirmed(

@@ -30,7 +30,7 @@ def describe_all(
         if code or (topic := found.get(name)) is None:
             return disputed_topic_error(name, doubt) if doubt and doubt.is_dispute else unknown_topic(name)
         rows = tuple(partitions(topic.table))
-        return TopicDescription(name, topic.id, topic.is_internal, rows, _doubt=doubt)
+        return TopicDescription(name, topic.id, topic.is_internal, rows, doubt=doubt)
 
     return {name: describe(name) for name in names}
 
@@ -43,8 +43,8 @@ def disputed_topic_error(name: str, doubt: Doubt) -> RequestError:
 
 def undisputed(topic: TopicDescription) -> TopicDescription:
     """Return the topic. Raises RequestError if another broker may know of newer records, partitions or leaders."""
-    if topic._doubt is not None and topic._doubt.is_dispute:
-        raise disputed_topic_error(topic.name, topic._doubt)
+    if topic.doubt is not None and topic.doubt.is_dispute:
+        raise disputed_topic_error(topic.name, topic.doubt)
     return topic
 
 
@@ -59,4 +59,4 @@ def topic_or_none(result: TopicDescription | RequestError) -> TopicDescription |
 
 def doubt_warnings(*topics: TopicDescription) -> tuple[str, ...]:
     """Return a plan's warnings about topics whose offsets may come from a stale leader."""
-    return tuple(dict.fromkeys(topic._doubt.sentence for topic in topics if topic._doubt is not None))
+    return tuple(dict.fromkeys(topic.doubt.sentence for topic in topics if topic.doubt is not None))

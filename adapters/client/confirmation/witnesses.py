@@ -51,7 +51,7 @@ class WitnessRound:
         """The brokers that failed, or have not responded yet."""
         return self.contacted.difference(view.address for view in self.views)
 
-    def ask(self, addresses: Iterable[Address]) -> None:
+    def request_from(self, addresses: Iterable[Address]) -> None:
         """Send the request to those of the brokers that have not had it."""
         for address in addresses:
             if address not in self._tasks:

@@ -44,8 +44,8 @@ class PreferredEndpoints:
         self._bootstrap = bootstrap
         self._chosen: dict[Lane, Endpoint] = {}
         self._locks = {lane: asyncio.Lock() for lane in Lane}
-        self._stale = StaleBrokers()
-        self._revision = self._stale.revision
+        self.stale = StaleBrokers()
+        self._revision = self.stale.revision
 
     def current(self, lane: Lane) -> Endpoint | None:
         """Return the lane's preferred endpoint, or None if none is chosen."""
@@ -68,10 +68,10 @@ class PreferredEndpoints:
             raise NoResponseError("timed out connecting to the brokers") from None
         try:
             while lane not in self._chosen:
-                revision = self._stale.revision
+                revision = self.stale.revision
                 winner = await self._connect_first(lane, deadline, is_urgent=is_urgent)
                 # Meanwhile, the winner may have turned out to be stale, or the lane may have been moved.
-                if revision == self._stale.revision or winner.address not in self._avoided():
+                if revision == self.stale.revision or winner.address not in self.avoided():
                     self._chosen.setdefault(lane, winner)
             return self._chosen[lane]
         finally:
@@ -89,23 +89,23 @@ class PreferredEndpoints:
 
     def avoid(self, addresses: frozenset[Address]) -> None:
         """Send no change to these stale brokers, and reads only if no other broker connects."""
-        self._stale.set_cut_off(addresses)
+        self.stale.set_cut_off(addresses)
         self._forget_outdated_choices()
 
-    def _prefer(self, endpoint: Endpoint) -> None:
+    def prefer(self, endpoint: Endpoint) -> None:
         """Move all lanes to an endpoint whose metadata is current."""
         self._forget_outdated_choices()
-        if endpoint.address not in self._avoided():
+        if endpoint.address not in self.avoided():
             self._chosen = dict.fromkeys(Lane, endpoint)
 
     def _forget_outdated_choices(self) -> None:
-        if self._revision != self._stale.revision:
-            self._revision = self._stale.revision
+        if self._revision != self.stale.revision:
+            self._revision = self.stale.revision
             self._chosen.clear()
 
-    def _avoided(self) -> frozenset[Address]:
+    def avoided(self) -> frozenset[Address]:
         """Return the stale brokers' addresses, and the bootstrap addresses that may be other names for them."""
-        if not (stale := self._stale.addresses):
+        if not (stale := self.stale.addresses):
             return stale
         known = self._known()
         return stale.union(endpoint.address for endpoint in self._bootstrap() if endpoint not in known)
@@ -127,9 +127,9 @@ class PreferredEndpoints:
             """Connect once the earlier candidates are overdue. That wait does not count against this one."""
             earlier = candidates[: min(candidates.index(endpoint), _KNOWN_BEFORE_BOOTSTRAP)]
             paused_at = loop.time()
-            while any((each := other._attempt(lane)) and each.is_on_schedule for other in earlier):  # noqa: ASYNC110
+            while any((each := other.attempt(lane)) and each.is_on_schedule for other in earlier):  # noqa: ASYNC110
                 await asyncio.sleep(RECHECK_S)
-            await endpoint._connect(lane, deadline + loop.time() - paused_at, is_urgent=is_urgent)
+            await endpoint.connect(lane, deadline + loop.time() - paused_at, is_urgent=is_urgent)
             return endpoint
 
         attempts = [partial(connect, endpoint) for endpoint in candidates]
@@ -145,20 +145,20 @@ class PreferredEndpoints:
                 candidate.failed_at = now
             raise _combine_errors(candidates, group.exceptions) from None
         for candidate in candidates:
-            if candidate is not winner and (attempt := candidate._attempt(lane)) and attempt not in kept:
+            if candidate is not winner and (attempt := candidate.attempt(lane)) and attempt not in kept:
                 attempt.cancel_if_unused()
         return winner
 
     def _without_stale(self, candidates: Sequence[Endpoint]) -> list[Endpoint]:
         """Return the endpoints that may take a change. Raises NoResponseError if there are none."""
-        avoided = self._avoided()
+        avoided = self.avoided()
         if current := [endpoint for endpoint in candidates if endpoint.address not in avoided]:
             return current
         raise stale_broker_error("every known broker")
 
     def _candidates(self) -> list[Endpoint]:
         """Return the endpoints in the order to try: two known brokers, the bootstrap servers, then the rest."""
-        known, avoided = list(self._known()), self._avoided()
+        known, avoided = list(self._known()), self.avoided()
         random.shuffle(known)
         known.sort(key=lambda endpoint: (endpoint.address in avoided, _preference_key(endpoint)))
         bootstrap = sorted(

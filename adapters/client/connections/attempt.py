@@ -34,7 +34,7 @@ class ConnectAttempt:
         self._loop = asyncio.get_running_loop()
         self._started_at = self._loop.time()
         self._waiters = 0
-        self._timeout: ConnectError | None = None
+        self.timeout: ConnectError | None = None
         self._progress = network.attempts[self] = DialProgress(waiting_since=self._started_at)
         self._task = self._loop.create_task(self._run(connect), context=activity_context())
         self._task.add_done_callback(self._finish)
@@ -70,16 +70,16 @@ class ConnectAttempt:
     async def wait(self, deadline: float, unless: asyncio.Future[None] | None = None) -> None:
         """Wait for the attempt or for `unless`. Raises the attempt's error, or ConnectError if the node is silent."""
         timeout_s = deadline - self._loop.time()
-        if timeout_s < MIN_ATTEMPT_S and self._timeout is not None and not self.is_logging_in:
-            raise self._timeout.with_traceback(None)
+        if timeout_s < MIN_ATTEMPT_S and self.timeout is not None and not self.is_logging_in:
+            raise self.timeout.with_traceback(None)
         self._waiters += 1
         try:
             async with sliding_timeout(lambda: self.deadline(deadline, timeout_s)):
                 await asyncio.wait({self._task, unless or self._task}, return_when=asyncio.FIRST_COMPLETED)
         except TimeoutError:
             self._network.node(self._address).record_timeout(max(timeout_s, 0.0))
-            self._timeout = self._timeout_error(timeout_s)
-            raise self._timeout from None
+            self.timeout = self.timeout_error(timeout_s)
+            raise self.timeout from None
         finally:
             self._waiters -= 1
         if self._task.cancelled():
@@ -87,10 +87,10 @@ class ConnectAttempt:
         if self._task.done():
             self._task.result()
 
-    def _timeout_error(self, timeout_s: float) -> ConnectError:
+    def timeout_error(self, timeout_s: float) -> ConnectError:
         """Record and return the error for a caller that has waited this long. It names the unfinished step."""
         error = self._progress.timeout_error(self._address, max(round(timeout_s, 1), RECHECK_S))
-        self._network.node(self._address)._record_connect_error(error)
+        self._network.node(self._address).record_connect_error(error)
         return error
 
     def cancel(self) -> None:
@@ -116,6 +116,6 @@ class ConnectAttempt:
         """Log only an outcome that differs from the last one, so that retries do not rotate an outage's start away."""
         node = self._network.node(self._address)
         cause = (error.step, error.kind) if isinstance(error, ConnectError) else error and type(error)
-        if cause != node._logged_failure:
-            node._logged_failure = cause
+        if cause != node.logged_failure:
+            node.logged_failure = cause
             log.info("%s", error or f"{self._address} is reachable again")

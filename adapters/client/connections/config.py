@@ -97,7 +97,7 @@ class ConnectionConfig:
     """Address overrides: the host and port to connect to instead of an advertised address. See `Security`."""
     timeout_s: float = 10.0
     """How long a sub-command waits for each response."""
-    _is_timeout_typed: bool = field(default=False, kw_only=True, compare=False, repr=False)
+    is_timeout_typed: bool = field(default=False, kw_only=True, compare=False, repr=False)
     """Whether the user chose `timeout_s`, which then also limits the waits that are normally longer."""
     rates_bytes_per_s: int = 250_000
     """The traffic that measuring throughput may cause, both directions together."""
@@ -113,7 +113,7 @@ class ConnectionConfig:
     """Whether the workers come from an option rather than from the profile."""
     mask_rules: tuple[MaskRule, ...] = ()
     """The parts of records that must not be shown, copied or exported."""
-    _visitor_masks: type[Masks] | None = field(default=None, kw_only=True, repr=False)
+    visitor_masks: type[Masks] | None = field(default=None, kw_only=True, repr=False)
     """For a visitor of `ktui serve`, the class that applies the rules before any filter. None for other users."""
     limits: ProblemLimits = NO_LIMITS
     """The user's thresholds for what does not count as a problem on this cluster."""
@@ -133,7 +133,7 @@ class ConnectionConfig:
     """Whether to read topic configs from the ensemble in the brokers' `zookeeper.connect`, if none is given."""
     configs_from_brokers: bool = False
     """Whether to always read topic configs from ZooKeeper-mode brokers, which can block them during an outage."""
-    _guarded_profiles: tuple[GuardedProfile, ...] = field(default=(), compare=False, repr=False)
+    guarded_profiles: tuple[GuardedProfile, ...] = field(default=(), compare=False, repr=False)
     """The other profiles with safeguards whose cluster this may turn out to be."""
 
     @property

@@ -204,7 +204,7 @@ class ConnectionOpener:
         except _TokenExpiredError:
             return await attempt(may_renew_token=False)
 
-    async def _check_port(self, address: Address, timeout_s: float) -> None:
+    async def check_port(self, address: Address, timeout_s: float) -> None:
         """Open a socket, and close it without sending anything. Raises ConnectError."""
         progress = CURRENT_DIAL.get(DialProgress())
         try:
@@ -295,7 +295,7 @@ class ConnectionOpener:
             except TRANSPORT_ERRORS as error:
                 failure = self._connect_error(address, error, ConnectStep.SASL, transport)
                 is_rejected = isinstance(failure, AuthenticationError)
-                if is_rejected and may_renew_token and transport._token_expires_at <= time.time():
+                if is_rejected and may_renew_token and transport.token_expires_at <= time.time():
                     raise _TokenExpiredError from None
                 # Issuers limit and bill tokens, and a controller may reject one that the brokers accept.
                 is_decisive = logins is self.logins or not self.logins.is_proven
@@ -447,16 +447,16 @@ class Connection:
         """The loop time after which the SASL session is about to expire (KIP-368), or None if it never does."""
         self.accepts_changes = True
         """False for a controller whose cluster id could not be verified."""
-        self._opened_at = self.responded_at = time.monotonic()
+        self.opened_at = self.responded_at = time.monotonic()
         """The time at which the last response was complete."""
         self.round_trip_s: float | None = None
         """The time from the last request to the first bytes of its response."""
         self.muted_until = 0.0
         """The loop time until which a quota keeps the broker from reading this connection."""
 
-    def _call_when_lost(self, callback: Callable[[float], None]) -> None:
+    def call_when_lost(self, callback: Callable[[float], None]) -> None:
         """Arrange a call, with the seconds since the last response, for when the peer ends the connection."""
-        self._transport._on_lost = callback
+        self._transport.on_lost = callback
 
     def require_changes(self) -> None:
         """Close the connection and raise ConnectError if no change may be sent over it."""
@@ -478,12 +478,12 @@ class Connection:
         """Return whether it is time to open a successor, which takes `setup_s`."""
         if self.renew_at is None:
             return False
-        return self.renew_at - time.monotonic() < min(3 * setup_s, (self.renew_at - self._opened_at) / 2)
+        return self.renew_at - time.monotonic() < min(3 * setup_s, (self.renew_at - self.opened_at) / 2)
 
     @property
-    def _early_request(self) -> RawRequest | None:
+    def early_request(self) -> RawRequest | None:
         """The request that was sent with ApiVersions. `exchange` returns its response instead of sending it again."""
-        return self._transport._early_request
+        return self._transport.early_request
 
     @property
     def partial_bytes(self) -> int:
@@ -501,9 +501,9 @@ class Connection:
         request. Raises ConnectionLostError, or ProtocolError for unexpected bytes.
         """
         sent_at = time.monotonic()
-        early = self._transport._take_early_response(request)
+        early = self._transport.take_early_response(request)
         if early is not None:
-            sent_at = self._transport._early_sent_at
+            sent_at = self._transport.early_sent_at
         try:
             response: bytes = await (self._transport.send(request) if early is None else early)
         except TRANSPORT_ERRORS as error:
@@ -513,7 +513,7 @@ class Connection:
             if not isinstance(cause, OSError | EOFError):
                 raise ProtocolError(f"{self.address}: malformed response") from None
             lost = ConnectionLostError(f"{self.address}: {self._transport.closing_reason(cause)}")
-            lost.kind = self._transport._closing_kind(cause)
+            lost.kind = self._transport.closing_kind(cause)
             raise lost from None
         self.responded_at, self.round_trip_s = time.monotonic(), max(self._transport.came_at - sent_at, 0.0)
         timing.record_timing(sent_at, self._transport.came_at)

@@ -34,7 +34,7 @@ class DialProgress:
     handshake_s: float = 0.0
     """The time that TCP, TLS and ApiVersions took."""
     describe_timeout: Callable[[Address, ConnectStep, float], ConnectError] | None = None
-    _connect_s: float = 0.0
+    connect_s: float = 0.0
     """The time that TCP alone took."""
 
     def timeout_error(self, address: Address, timeout_s: float) -> ConnectError:
@@ -60,7 +60,7 @@ async def dial(found: ResolvedAddresses, progress: DialProgress) -> socket.socke
         sock = await first_success(attempts, OSError, stagger_s=_STAGGER_S, discard=socket.socket.close)
     except ExceptionGroup as group:
         raise _most_informative_error(group) from None
-    progress._connect_s = loop.time() - started_at
+    progress.connect_s = loop.time() - started_at
     return sock
 
 

@@ -15,7 +15,7 @@ from ktui._adapters.client.connections.blocking.guard import BlockingGuard
 from ktui._adapters.client.connections.connection import Connection
 from ktui._adapters.client.connections.lane import Lane
 from ktui._adapters.client.connections.lane_connection import (
-    _QUICK_LANES,
+    QUICK_LANES,
     LaneConnection,
     LaneRequest,
     LaneTraffic,
@@ -53,14 +53,14 @@ class Endpoint:
         self.supply = ConnectionSupply(
             address, self._open_and_mark_reached, self.back_off, policy or ConnectPolicy(), idle_s
         )
-        self._lanes: dict[Lane, LaneConnection] = {}
+        self.lanes: dict[Lane, LaneConnection] = {}
         self._pipeline = Pipeline()
 
     def lane(self, lane: Lane) -> LaneConnection:
         """Return the connection for a lane, creating it on first use."""
-        if lane not in self._lanes:
+        if lane not in self.lanes:
             traffic = self._traffic[lane]
-            self._lanes[lane] = LaneConnection(
+            self.lanes[lane] = LaneConnection(
                 self.address,
                 lane,
                 self._open_and_mark_reached,
@@ -70,35 +70,35 @@ class Endpoint:
                 guard=self._guard,
                 supply=self.supply,
             )
-        return self._lanes[lane]
+        return self.lanes[lane]
 
-    async def _connect(self, lane: Lane, deadline: float, *, is_urgent: bool) -> Mapping[int, VersionRange]:
+    async def connect(self, lane: Lane, deadline: float, *, is_urgent: bool) -> Mapping[int, VersionRange]:
         """Return the API versions of a connection that the lane can use. Raises ConnectError or NoResponseError."""
         carrier = Lane.READ if self._may_join_reads(lane) else lane
         return await self.lane(carrier).connect(deadline, is_urgent=is_urgent)
 
-    async def _request(self, lane: Lane, call: LaneRequest) -> bytes:
+    async def request(self, lane: Lane, call: LaneRequest) -> bytes:
         """Send a request over its lane's connection, or pipeline it with the other reads for a distant broker."""
         if self._uses_pipeline(lane, call):
             reads, loop = self.lane(Lane.READ), asyncio.get_running_loop()
-            send = partial(reads.request, replace(call, may_be_slow=lane not in _QUICK_LANES))
-            started_at, connection = loop.time(), reads._connection
+            send = partial(reads.request, replace(call, may_be_slow=lane not in QUICK_LANES))
+            started_at, connection = loop.time(), reads.connection
             try:
-                return await self._pipeline.send(lane, send, self.supply._share_wait_s)
+                return await self._pipeline.send(lane, send, self.supply.share_wait_s)
             except HeldUpError:
                 # If the lane has let go of the connection, the guard may be waiting on it for a late response.
-                if connection is not None and connection is reads._connection:
-                    reads._retire(connection)
+                if connection is not None and connection is reads.connection:
+                    reads.retire(connection)
                 call = replace(call, deadline=call.deadline + loop.time() - started_at)
         return await self.lane(lane).request(call)
 
-    def _attempt(self, lane: Lane) -> ConnectAttempt | None:
+    def attempt(self, lane: Lane) -> ConnectAttempt | None:
         """Return the running connection attempt that the lane would wait for, if any."""
         shared = self.supply.attempt(Lane.READ) if self._may_join_reads(lane) else None
         return shared or self.supply.attempt(lane)
 
     def _may_join_reads(self, lane: Lane) -> bool:
-        return self.supply.policy._may_join_reads(lane) and not self._pipeline.has_stalled
+        return self.supply.policy.may_join_reads(lane) and not self._pipeline.has_stalled
 
     def _uses_pipeline(self, lane: Lane, call: LaneRequest) -> bool:
         """Return whether a request goes over the READ lane's connection while other lanes may use it too.
@@ -111,18 +111,18 @@ class Endpoint:
             return is_active or self._pipeline.has_other_lanes
         if not is_active:
             return False
-        reads = self.lane(Lane.READ)._connection
+        reads = self.lane(Lane.READ).connection
         versions = self.supply.shared_versions() if reads is None else reads.versions
         request = RawRequest(call.api_key, call.version, call.body, is_flexible=call.is_flexible)
         return versions is not None and not may_block(versions, request)
 
     @property
     def is_connected(self) -> bool:
-        return any(lane.is_connected for lane in self._lanes.values())
+        return any(lane.is_connected for lane in self.lanes.values())
 
     def close(self) -> list[Connection]:
         """Close all lanes, and return the connections that were open."""
-        return [connection for lane in self._lanes.values() for connection in lane.close()]
+        return [connection for lane in self.lanes.values() for connection in lane.close()]
 
     async def _open_and_mark_reached(self, address: Address, timeout_s: float) -> Connection:
         """Open a connection, and record that the address has been reached."""

@@ -14,7 +14,7 @@ if TYPE_CHECKING:
 def recognize(target: ConnectionConfig, cluster_id: str | None) -> tuple[GuardedProfile, ...]:
     """Return the profiles of this cluster, strictest first. An address counts only if an ID is missing."""
     found = []
-    for profile in target._guarded_profiles:
+    for profile in target.guarded_profiles:
         if cluster_id and profile.cluster_id:
             if profile.cluster_id == cluster_id:
                 found.append(profile)
@@ -25,7 +25,7 @@ def recognize(target: ConnectionConfig, cluster_id: str | None) -> tuple[Guarded
 
 def with_masks(target: ConnectionConfig, cluster_id: str | None) -> ConnectionConfig:
     """Return the target with the masks that are enforced on this cluster. While its ID is unknown, all of them are."""
-    enforced = [profile for profile in target._guarded_profiles if profile.is_enforced]
+    enforced = [profile for profile in target.guarded_profiles if profile.is_enforced]
     if not enforced:  # Only a target without a profile, and so without masks of its own, has any.
         return target
     rules = (rule for one in enforced if cluster_id in (None, one.cluster_id) for rule in one.mask_rules)

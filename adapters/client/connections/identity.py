@@ -37,9 +37,9 @@ class ClusterIdentity:
         self, read_id: ReadClusterId, expected: str | None = None, *, early_request: RawRequest | None = None
     ) -> None:
         self._read_id = read_id
-        self._early_request = early_request
+        self.early_request = early_request
         """The request of `read_id` in a version that nearly all brokers support, so that it needs no negotiation."""
-        self._last_metadata: tuple[int, bytes] | None = None
+        self.last_metadata: tuple[int, bytes] | None = None
         """The version and body of the last response that verified a broker. It also lists the other brokers."""
         self.is_expected = expected is not None
         """Whether the user named the id."""
@@ -68,7 +68,7 @@ class ClusterIdentity:
 
         Pools that keep the old identity, as running tails do, stay with the old cluster.
         """
-        successor = ClusterIdentity(self._read_id, early_request=self._early_request)
+        successor = ClusterIdentity(self._read_id, early_request=self.early_request)
         successor.pin(cluster_id)
         return successor
 
@@ -97,7 +97,7 @@ class ClusterIdentity:
         elif (mismatch := self.mismatch(address, found)) is None:
             self.verified.add(address)
             if is_broker:
-                self._last_metadata = link.response
+                self.last_metadata = link.response
         else:
             self.mismatches[address] = mismatch
             raise mismatch
@@ -127,12 +127,12 @@ class _DirectLink:
 
     async def versions(self) -> Mapping[int, VersionRange]:
         """Return the node's versions, but only the version that was used for a request that is already sent."""
-        if (early := self._connection._early_request) is None:
+        if (early := self._connection.early_request) is None:
             return self._connection.versions
         return {**self._connection.versions, early.api_key: VersionRange(early.version, early.version)}
 
     async def request(self, api_key: int, version: int, body: bytes, *, is_flexible: bool) -> bytes:
-        request = self._connection._early_request
+        request = self._connection.early_request
         if request is None or (request.api_key, request.version, request.body) != (api_key, version, body):
             request = RawRequest(api_key, version, body, is_flexible=is_flexible)
         self.response = version, await self._connection.exchange(request)

@@ -37,9 +37,9 @@ __all__ = ["LaneConnection", "LaneRequest", "LaneTraffic", "OpenConnection"]
 
 log = logging.getLogger("ktui.adapters.client.connections.lane_connection")
 
-_QUICK_LANES: Final = frozenset({Lane.READ, Lane.OFFSETS})
+QUICK_LANES: Final = frozenset({Lane.READ, Lane.OFFSETS})
 """The lanes that a node serves from memory, so that they measure its round-trip time and its silence."""
-_PIPELINED_LANES: Final = _QUICK_LANES | {Lane.GROUPS}
+_PIPELINED_LANES: Final = QUICK_LANES | {Lane.GROUPS}
 _BULK_LANES: Final = frozenset({Lane.BULK, Lane.LOG_DIRS})
 _STREAMING_LANES: Final = frozenset({Lane.TAIL, Lane.LOG, Lane.PRODUCE})
 """The lanes that never hand over their connection. Their callers track whether a quota has muted it."""
@@ -116,7 +116,7 @@ class LaneConnection:
         self._idle_s = idle_s
         self._guard = guard or BlockingGuard()
         self._lock = asyncio.Lock()
-        self._connection: Connection | None = None
+        self.connection: Connection | None = None
         self._bulk_overdue_at = 0.0
         self._bulk_request: asyncio.Future[bytes] | None = None
         """The most recent bulk request."""
@@ -129,12 +129,12 @@ class LaneConnection:
 
     @property
     def is_connected(self) -> bool:
-        return self._connection is not None and self._node._is_current(self._connection)
+        return self.connection is not None and self._node.is_current(self.connection)
 
     async def connect(self, deadline: float, *, is_urgent: bool = False) -> Mapping[int, VersionRange]:
         """Return a live connection's API versions. Raises ConnectError, or NoResponseError if the lane is busy."""
-        if self.is_connected and not self._has_abandoned_request and self._connection is not None:
-            return self._connection.versions
+        if self.is_connected and not self._has_abandoned_request and self.connection is not None:
+            return self.connection.versions
         if not self._has_abandoned_request and (versions := self._supply.shared_versions()) is not None:
             return versions
         timeout_s = deadline - asyncio.get_running_loop().time()
@@ -178,27 +178,27 @@ class LaneConnection:
         connection.abort()
         return [connection]
 
-    def _retire(self, connection: Connection) -> None:
+    def retire(self, connection: Connection) -> None:
         """Send nothing more over a connection, and close it unless a pipelined request still waits on it."""
-        if connection is self._connection:
+        if connection is self.connection:
             self._detach()
         if connection not in self._node.awaited:
             connection.abort()
 
     @property
-    def _is_idle(self) -> bool:
+    def is_idle(self) -> bool:
         """Whether the connection is open and could serve a request at once."""
-        if self._connection is None or self._callers or self._has_abandoned_request or not self.is_connected:
+        if self.connection is None or self._callers or self._has_abandoned_request or not self.is_connected:
             return False
-        return self._connection.muted_until <= asyncio.get_running_loop().time()
+        return self.connection.muted_until <= asyncio.get_running_loop().time()
 
     def _hand_over(self) -> Connection | None:
         """Give up the connection for another lane, or return None if it is not idle."""
-        return self._detach() if self._is_idle else None
+        return self._detach() if self.is_idle else None
 
     def _detach(self) -> Connection | None:
         """Stop using the connection, and return it without closing it."""
-        connection, self._connection = self._connection, None
+        connection, self.connection = self.connection, None
         self._supply.offered.pop(self._lane, None)
         if self._idle_timer is not None:
             self._idle_timer.cancel()
@@ -220,13 +220,13 @@ class LaneConnection:
 
     def _extended(self, deadline: float, timeout_s: float) -> float:
         """Return a waiting caller's deadline, which moves while the node responds to earlier requests."""
-        heard_at = self._last_contact_at if self._connection is None else self._connection.heard_at()
+        heard_at = self._last_contact_at if self.connection is None else self.connection.heard_at()
         return max(deadline, max(heard_at, self._last_contact_at) + timeout_s)
 
     def _queue_deadline(self, deadline: float, timeout_s: float) -> float:
         """Return the time at which a caller stops waiting for its turn."""
         deadline = self._extended(deadline, timeout_s)
-        if self._connection is None:
+        if self.connection is None:
             if (attempt := self._supply.attempt(self._lane)) is not None:
                 return attempt.deadline(deadline, timeout_s)
             # Another lane may have taken the connection that this one waited for.
@@ -245,10 +245,10 @@ class LaneConnection:
             ):
                 await self._lock.acquire()
         except TimeoutError:
-            if self._connection is None and (attempt := self._supply.attempt(self._lane)) is not None:
+            if self.connection is None and (attempt := self._supply.attempt(self._lane)) is not None:
                 # The caller ahead is still connecting. This one may have spent most of its time in another queue.
                 self._node.record_timeout(timeout_s)
-                raise (attempt._timeout or attempt._timeout_error(timeout_s)).with_traceback(None) from None
+                raise (attempt.timeout or attempt.timeout_error(timeout_s)).with_traceback(None) from None
             raise NoResponseError(f"{self._address}: still busy with an earlier request") from None
         try:
             yield
@@ -283,7 +283,7 @@ class LaneConnection:
         if self._lane in (Lane.TAIL, Lane.FETCH) and is_in_burst():
             return not may_block(connection.versions, request)
         return (
-            self._supply.policy._may_join_reads(self._lane)
+            self._supply.policy.may_join_reads(self._lane)
             and self._lane in _PIPELINED_LANES
             and not may_block(connection.versions, request)
         )
@@ -291,9 +291,9 @@ class LaneConnection:
     async def _ready_connection(self, call: LaneRequest, request: RawRequest, timeout_s: float) -> Connection:
         """Return a connection that can take the request now. The caller holds the lock."""
         deadline = call.deadline
-        if self._connection is not None and self.is_connected:
-            deadline = max(deadline, self._connection.muted_until + timeout_s)
-            await wait_until_unmuted(self._connection, self._lane, timeout_s)
+        if self.connection is not None and self.is_connected:
+            deadline = max(deadline, self.connection.muted_until + timeout_s)
+            await wait_until_unmuted(self.connection, self._lane, timeout_s)
         while True:
             connection = await self._ensure_connected(deadline, timeout_s, is_urgent=call.is_urgent)
             _check_version(connection, call)
@@ -310,7 +310,7 @@ class LaneConnection:
         permit = await self._admit(connection, request, call, timeout_s)
         deadline = ResponseDeadline(connection, self._network, timeout_s, len(call.body))
         self._node.awaited.append(connection)
-        has_response, is_quick = False, self._lane in _QUICK_LANES and not call.may_be_slow
+        has_response, is_quick = False, self._lane in QUICK_LANES and not call.may_be_slow
         try:
             async with sliding_timeout(deadline):
                 response = await self._send_and_receive(connection, request, permit)
@@ -322,10 +322,10 @@ class LaneConnection:
         finally:
             self._node.awaited.remove(connection)
             self._request_ended.set()
-            is_current = connection is self._connection
+            is_current = connection is self.connection
             continues = self._has_abandoned_request if is_current else permit is not None
             if not (has_response and is_current) and not continues:
-                self._retire(connection)
+                self.retire(connection)
         self._last_contact_at = connection.responded_at
         self._node.record_response(connection.round_trip_s if is_quick else None)
         if self._lane in (Lane.FETCH, Lane.ADMIN):
@@ -347,7 +347,7 @@ class LaneConnection:
         except RequestWithheldError:
             raise
         except BaseException as error:
-            self._retire(connection)
+            self.retire(connection)
             if self._lane.carries_changes and isinstance(error, ConnectionLostError | ProtocolError):
                 raise NoResponseError(str(error)) from None  # the change itself was not sent
             raise
@@ -381,7 +381,7 @@ class LaneConnection:
 
     async def _settle_abandoned_request(self, deadline: float) -> None:
         """Free the lane of an abandoned bulk request, unless the node is still working on it after the grace period."""
-        request, connection = self._bulk_request, self._connection
+        request, connection = self._bulk_request, self.connection
         if request is None or request.done() or connection is None:
             return
         grace_s = min(deadline, self._bulk_overdue_at) - asyncio.get_running_loop().time()
@@ -390,26 +390,26 @@ class LaneConnection:
         # The node has done its work, and the rest would only occupy a slow link.
         if connection.partial_bytes:
             self._last_contact_at = asyncio.get_running_loop().time()  # The caller's timeout starts over.
-            self._retire(connection)
+            self.retire(connection)
 
     async def _ensure_connected(self, deadline: float, timeout_s: float, *, is_urgent: bool) -> Connection:
         """Return the open connection, or acquire another one. The caller holds the lock."""
         loop = asyncio.get_running_loop()
         await self._settle_abandoned_request(deadline)
-        if self._connection is not None and self.is_connected:
+        if self.connection is not None and self.is_connected:
             if self._has_abandoned_request:
                 raise NoResponseError(f"{self._address}: still busy with an earlier request")
-            if self._connection.expires_soon(self._network.setup_s):
+            if self.connection.expires_soon(self._network.setup_s):
                 self._supply.prepare(self._lane, timeout_s)
-            return self._connection
+            return self.connection
         deadline = self._extended(deadline, timeout_s)
-        if self._connection is not None:
-            self._retire(self._connection)
+        if self.connection is not None:
+            self.retire(self.connection)
         connection = await self._supply.acquire(self._lane, deadline, is_urgent=is_urgent)
         if self._lane.carries_changes:
             connection.require_changes()
         self._traffic.connections += 1
-        self._connection, self._last_contact_at, self._bulk_request = connection, loop.time(), None
+        self.connection, self._last_contact_at, self._bulk_request = connection, loop.time(), None
         if self._lane not in _STREAMING_LANES:
             self._supply.offered[self._lane] = connection, self._hand_over
         self._idle_timer = loop.call_later(self._idle_s, self._close_if_idle)

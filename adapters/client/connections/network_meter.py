@@ -32,13 +32,13 @@ class NodeMeter:
         """The time spent on quick requests and connection attempts that timed out since the last response."""
         self.awaited: list[Connection] = []
         """The connection of each request in flight."""
-        self._logged_failure: object = None
+        self.logged_failure: object = None
         """The cause of the last logged connection failure, or None if the node has been reached since."""
         self._round_trips: deque[float] = deque(maxlen=_SAMPLES)
         self._timed_out_at = -inf
-        self._outdated_before = -inf
+        self.outdated_before = -inf
         """The monotonic time before which connections may lead to the node's previous host."""
-        self._is_hung = False
+        self.is_hung = False
         """Whether the node has accepted a connection and ignored it, and has neither responded nor refused since."""
 
     @property
@@ -47,7 +47,7 @@ class NodeMeter:
         return min(self._round_trips, default=None)
 
     @property
-    def _has_responded(self) -> bool:
+    def has_responded(self) -> bool:
         return self.heard_at > -inf
 
     @property
@@ -55,22 +55,22 @@ class NodeMeter:
         """Whether a response has arrived in part."""
         return any(connection.partial_bytes for connection in self.awaited)
 
-    def _is_current(self, connection: Connection) -> bool:
+    def is_current(self, connection: Connection) -> bool:
         """Return whether a connection is usable, and not from before the broker last rejoined the cluster."""
-        has_rejoined = self._outdated_before > -inf
-        return connection.is_usable and not (has_rejoined and connection._opened_at < self._outdated_before)
+        has_rejoined = self.outdated_before > -inf
+        return connection.is_usable and not (has_rejoined and connection.opened_at < self.outdated_before)
 
     def record_response(self, round_trip_s: float | None = None) -> None:
         """Record that the node responded. Pass the round trip only for a request that it serves from memory."""
         self.heard_at, self.silence_s = asyncio.get_running_loop().time(), 0.0
-        self._is_hung = False
+        self.is_hung = False
         if round_trip_s is not None:
             self._round_trips.append(min(round_trip_s, _MAX_ROUND_TRIP_S))
 
-    def _record_connect_error(self, error: ConnectError) -> None:
-        """Update `_is_hung`. A TCP timeout changes nothing, because a hung node's listen queue soon fills up."""
+    def record_connect_error(self, error: ConnectError) -> None:
+        """Update `is_hung`. A TCP timeout changes nothing, because a hung node's listen queue soon fills up."""
         if error.step is not ConnectStep.CONNECT or not error.is_silent:
-            self._is_hung = error.is_silent and error.step in (ConnectStep.TLS, ConnectStep.PROTOCOL)
+            self.is_hung = error.is_silent and error.step in (ConnectStep.TLS, ConnectStep.PROTOCOL)
 
     def record_timeout(self, timeout_s: float) -> None:
         """Count a timeout as silence, unless another lane had a response meanwhile. Overlapping ones count once."""
@@ -91,12 +91,12 @@ class NetworkMeter:
         self._setups: deque[float] = deque(maxlen=_SAMPLES)
         self._round_trips: deque[float] = deque(maxlen=_SAMPLES)
         self._logged_in_at = -inf
-        self._on_failure: Callable[[Address, float | None], None] | None = None
+        self.on_failure: Callable[[Address, float | None], None] | None = None
         """Called with an address, and how long its lost connection was idle, or None if a new one failed."""
 
-    def _report_failure(self, address: Address, idle_s: float | None = None) -> None:
-        if self._on_failure is not None:
-            self._on_failure(address, idle_s)
+    def report_failure(self, address: Address, idle_s: float | None = None) -> None:
+        if self.on_failure is not None:
+            self.on_failure(address, idle_s)
 
     def node(self, address: Address) -> NodeMeter:
         """Return the measurements of an address."""

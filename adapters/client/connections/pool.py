@@ -77,7 +77,7 @@ class BrokerPool:
         self._policy = ConnectPolicy(self.network, connect_timeout_s)
         self.identity = identity
         self._tried: set[Address] = set()
-        self._bootstrap = tuple(dict.fromkeys(bootstrap))
+        self.bootstrap = tuple(dict.fromkeys(bootstrap))
         self._connector = connector or ConnectionOpener(security, client_id=client_id)
         self._idle_s = idle_s
         self._known: Mapping[int, Address] = MappingProxyType({})
@@ -91,12 +91,12 @@ class BrokerPool:
         self.gate = gate or RequestGate()
         """The traffic limit and the remembered refusals, which all pools of a cluster share."""
         self.guard = BlockingGuard()
-        self._config_reader = config_reader
+        self.config_reader = config_reader
         """Returns the `ConfigReader` for ZooKeeper-mode brokers."""
-        self._on_close: Callable[[], Awaitable[None]] | None = None
+        self.on_close: Callable[[], Awaitable[None]] | None = None
         self.choice = PreferredEndpoints(
             known=lambda: self._endpoints_for(self._known.values()),
-            bootstrap=lambda: self._endpoints_for(self._bootstrap),
+            bootstrap=lambda: self._endpoints_for(self.bootstrap),
             network=self.network,
         )
 
@@ -113,7 +113,7 @@ class BrokerPool:
         self._policy.shares_connections = value
 
     @property
-    def _pipelines_reads(self) -> bool:
+    def pipelines_reads(self) -> bool:
         """Whether the reads of all lanes share round trips, which makes it cheap to send them early."""
         return self.shares_connections and self.network.round_trip_s() >= MIN_ROUND_TRIP_S
 
@@ -130,12 +130,12 @@ class BrokerPool:
         address = self.address_of(node)
         return 0.0 if address is None else self.network.node(address).silence_s
 
-    def _idle_lane(self, node: int | Address) -> Lane | None:
+    def idle_lane(self, node: int | Address) -> Lane | None:
         """Return a lane that has an open and unused connection to a node, or None if there is none."""
         address = self.address_of(node)
         endpoint = None if address is None else self._endpoints.get(address)
-        lanes = () if endpoint is None else endpoint._lanes.items()
-        return next((lane for lane, connection in lanes if connection._is_idle), None)
+        lanes = () if endpoint is None else endpoint.lanes.items()
+        return next((lane for lane, connection in lanes if connection.is_idle), None)
 
     def link(self, node: int | Address, lane: Lane, *, timeout_s: float, is_urgent: bool = False) -> NodeLink:
         """Return a link to an address, or to a broker ID whose address is looked up on each use.
@@ -165,20 +165,20 @@ class BrokerPool:
     def sibling(self) -> BrokerPool:
         """Return a new pool for the same cluster and known brokers, with its own connections. The caller closes it."""
         other = BrokerPool(
-            self._bootstrap,
+            self.bootstrap,
             idle_s=self._idle_s,
             connector=self._connector,
             identity=self.identity,
             connect_timeout_s=self._policy.timeout_s,
             network=self.network,
             gate=self.gate,
-            config_reader=self._config_reader,
+            config_reader=self.config_reader,
         )
         other.shares_connections = self.shares_connections
         other._policy.borrow = partial(self._hand_over, other)
         other.learn(self._known)
-        other.choice._stale = self.choice._stale
-        other.guard._join(self.guard)
+        other.choice.stale = self.choice.stale
+        other.guard.join(self.guard)
         return other
 
     def _hand_over(self, sibling: BrokerPool, address: Address) -> Connection | None:
@@ -202,14 +202,14 @@ class BrokerPool:
                 if self.shares_connections:
                     await self.link(address, Lane.FORWARD, timeout_s=timeout_s, is_urgent=True).versions()
                 else:
-                    await self._probe(address, timeout_s)
+                    await self.probe(address, timeout_s)
             self._tried.add(address)
 
-        addresses = {*self._bootstrap} - {*self._known.values()}
+        addresses = {*self.bootstrap} - {*self._known.values()}
         addresses.update(filter(None, map(self.address_of, with_brokers)))
         await asyncio.gather(*map(connect, addresses - self._tried))
 
-    def _connect_ahead(self, brokers: Mapping[int, Address], *, timeout_s: float) -> None:
+    def connect_ahead(self, brokers: Mapping[int, Address], *, timeout_s: float) -> None:
         """Start connecting to the brokers that the first connection has named, before any request needs them."""
         if brokers and not self._known:
             self.learn(brokers)
@@ -218,19 +218,19 @@ class BrokerPool:
                     endpoint.supply.prepare(Lane.READ, timeout_s)
 
     @contextmanager
-    def _starting(self) -> Iterator[None]:
+    def starting(self) -> Iterator[None]:
         """Let Metadata for all topics use the first connection during the block, and not wait for a second login."""
-        self._policy._is_starting = True
+        self._policy.is_starting = True
         try:
             yield
         finally:
-            self._policy._is_starting = False
+            self._policy.is_starting = False
 
     def mismatches(self, brokers: Iterable[int]) -> Mapping[Address, ClusterMismatchError]:
         """Return the bootstrap addresses, and the addresses of these brokers, that led to another cluster."""
         if self.identity is None or not (found := self.identity.mismatches):
             return {}
-        mismatches = {address: found[address] for address in self._bootstrap if address in found}
+        mismatches = {address: found[address] for address in self.bootstrap if address in found}
         for broker in brokers:
             if (address := self.address_of(broker)) is not None and address in found:
                 mismatches.setdefault(address, found[address].advertised_by(broker))
@@ -240,7 +240,7 @@ class BrokerPool:
         """Open a new connection to an address with a mismatch, and clear the mismatch unless it is confirmed."""
         identity = self.identity
         try:
-            await self._probe(address, timeout_s)
+            await self.probe(address, timeout_s)
         except ClusterMismatchError:
             return
         except AdapterError:
@@ -248,7 +248,7 @@ class BrokerPool:
         if identity is not None:
             identity.mismatches.pop(address, None)
 
-    async def _probe(self, address: Address, timeout_s: float) -> None:
+    async def probe(self, address: Address, timeout_s: float) -> None:
         """Open and close a connection outside the lanes. `timeout_s` limits the node's silence, but not the login."""
 
         async def connect() -> Connection:
@@ -271,7 +271,7 @@ class BrokerPool:
         self._last_addresses.clear()
         self._tried.clear()
         self.gate.forget_refusals()
-        self.choice._stale = StaleBrokers()
+        self.choice.stale = StaleBrokers()
 
     def opener_for(self, security: Security) -> ConnectionOpener:
         """Return an opener for other listeners of the cluster.
@@ -301,7 +301,7 @@ class BrokerPool:
 
     def set_bootstrap(self, addresses: Sequence[Address]) -> None:
         """Replace the bootstrap addresses, which are used at the start and when no known broker responds."""
-        self._bootstrap = tuple(dict.fromkeys(addresses))
+        self.bootstrap = tuple(dict.fromkeys(addresses))
 
     def learn(self, brokers: Mapping[int, Address]) -> None:
         """Update the addresses of the cluster's current brokers.
@@ -313,9 +313,9 @@ class BrokerPool:
             if self._known.get(broker) != address:
                 self.retry_now(address)
             previous = self._last_addresses.get(broker, address)
-            if previous != address and previous not in current and previous not in self._bootstrap:
+            if previous != address and previous not in current and previous not in self.bootstrap:
                 self._remove_endpoint(previous)
-        for gone in {*self._known.values()} - current - {*self._bootstrap}:
+        for gone in {*self._known.values()} - current - {*self.bootstrap}:
             self._connector.certificates.pop(gone, None)
         self._known = MappingProxyType(dict(brokers))
         self._last_addresses.update(brokers)
@@ -334,14 +334,14 @@ class BrokerPool:
         elif (address := self.address_of(node)) is not None and address in self._endpoints:
             self._endpoints[address].back_off.reset()
 
-    def _renew_connections(self, broker: int, *, opened_before: float) -> None:
+    def renew_connections(self, broker: int, *, opened_before: float) -> None:
         """Have every lane of this pool and its siblings replace an older connection to a broker at its next use.
 
         A host that vanishes closes nothing, and its unanswered request would keep a bulk lane busy. Requests that
         callers still wait for, and those that the guard follows, keep their connections.
         """
         if (address := self.address_of(broker)) is not None:
-            self.network.node(address)._outdated_before = opened_before
+            self.network.node(address).outdated_before = opened_before
             self.retry_now(address)
 
     def wish(self) -> None:
@@ -374,8 +374,8 @@ class BrokerPool:
         for dial in self._dials:
             dial.cancel()
         await self.guard.close()
-        if self._on_close is not None:
-            await self._on_close()
+        if self.on_close is not None:
+            await self.on_close()
         open_ = [connection for endpoint in self._endpoints.values() for connection in endpoint.close()]
         for connection in list(self._opened):
             connection.abort()
@@ -408,7 +408,7 @@ class BrokerPool:
         if (
             isinstance(failure, ClusterMismatchError)
             and isinstance(node, int)
-            and address not in self._bootstrap
+            and address not in self.bootstrap
         ):
             return failure.advertised_by(node)
         if (
@@ -417,7 +417,7 @@ class BrokerPool:
             or failure.step not in (ConnectStep.NAME, ConnectStep.CONNECT)
         ):
             return failure
-        reached = [endpoint for endpoint in self._endpoints_for(self._bootstrap) if endpoint.was_reached]
+        reached = [endpoint for endpoint in self._endpoints_for(self.bootstrap) if endpoint.was_reached]
         if self.endpoint(address).was_reached or not reached:
             return failure
         return AdvertisedAddressError(
@@ -453,24 +453,24 @@ class BrokerPool:
                 raise NoResponseError(f"{address}: the connections were closed") from None
             raise
 
-    def _is_broker(self, address: Address) -> bool:
-        return address in self._bootstrap or address in self._last_addresses.values()
+    def is_broker(self, address: Address) -> bool:
+        return address in self.bootstrap or address in self._last_addresses.values()
 
     async def _dial(self, address: Address, timeout_s: float) -> Connection:
         """Open a verified connection, unless it leads to a discovered controller that speaks another protocol."""
         connect = partial(self._connect_and_verify, address, timeout_s)
         was_reached = address in self._endpoints and self._endpoints[address].was_reached
-        if was_reached or self._is_broker(address) or address in self.gate.named_controllers:
+        if was_reached or self.is_broker(address) or address in self.gate.named_controllers:
             return await connect()
         return await unless_mismatched(
-            self.gate.mismatches, address, connect, lambda: self._connector._check_port(address, timeout_s)
+            self.gate.mismatches, address, connect, lambda: self._connector.check_port(address, timeout_s)
         )
 
     async def _connect_and_verify(self, address: Address, timeout_s: float) -> Connection:
         """Open a connection and verify its cluster ID."""
-        is_broker = self._is_broker(address)
+        is_broker = self.is_broker(address)
         connection: Connection | None = None
-        EARLY_REQUEST.set(self.identity._early_request if self.identity and is_broker else None)
+        EARLY_REQUEST.set(self.identity.early_request if self.identity and is_broker else None)
         try:
             connection = await self._connector.open(address, timeout_s=timeout_s, is_broker=is_broker)
             verified = None
@@ -484,9 +484,9 @@ class BrokerPool:
             if isinstance(error, ConnectError):
                 self._tried.add(address)
                 if not (error.is_silent or error.kind.is_authentication):
-                    self.network._report_failure(address)
+                    self.network.report_failure(address)
             raise
-        connection._call_when_lost(partial(self.network._report_failure, address))
+        connection.call_when_lost(partial(self.network.report_failure, address))
         self._tried.add(address)
         self._opened.add(connection)
         return connection
@@ -498,48 +498,48 @@ class NodeLink:
     def __init__(
         self, pool: BrokerPool, node: int | Address, lane: Lane, *, timeout_s: float, is_urgent: bool
     ) -> None:
-        self._pool = pool
+        self.pool = pool
         self.gate = pool.gate
         self._node = node
-        self._lane = lane
-        self._timeout_s = timeout_s
-        self._is_urgent = is_urgent
+        self.lane = lane
+        self.timeout_s = timeout_s
+        self.is_urgent = is_urgent
 
     @property
     def address(self) -> Address | None:
         """The node's address, or None if the broker is unknown."""
-        return self._pool.address_of(self._node)
+        return self.pool.address_of(self._node)
 
     @property
     def controller_address(self) -> Address | None:
         """The node's address, or None if it is a broker."""
         node = self._node
-        return node if isinstance(node, Address) and not self._pool._is_broker(node) else None
+        return node if isinstance(node, Address) and not self.pool.is_broker(node) else None
 
     @property
     def round_trip_s(self) -> float:
         """The node's round-trip time, or else the cluster's typical one."""
-        return self._pool.network.round_trip_s(self.address)
+        return self.pool.network.round_trip_s(self.address)
 
     @property
     def is_progressing(self) -> bool:
         """Whether a response from the node is arriving, or the lane is logging in or connecting as usual."""
         if (address := self.address) is None:
             return False
-        if (attempt := self._endpoint().supply.attempt(self._lane)) is not None:
+        if (attempt := self._endpoint().supply.attempt(self.lane)) is not None:
             return attempt.is_logging_in or attempt.is_on_schedule
-        return self._pool.network.node(address).is_receiving
+        return self.pool.network.node(address).is_receiving
 
     async def versions(self) -> Mapping[int, VersionRange]:
         try:
-            deadline = _deadline(self._timeout_s)
-            return await self._endpoint()._connect(self._lane, deadline, is_urgent=self._is_urgent)
+            deadline = _deadline(self.timeout_s)
+            return await self._endpoint().connect(self.lane, deadline, is_urgent=self.is_urgent)
         except ConnectError as failure:
-            raise self._pool.explain(failure, self._node) from None
+            raise self.pool.explain(failure, self._node) from None
 
     async def request(self, api_key: int, version: int, body: bytes, *, is_flexible: bool) -> bytes:
         send = partial(self._send, api_key, version, body, is_flexible=is_flexible)
-        return await self.gate.send(self._lane, len(body), send)
+        return await self.gate.send(self.lane, len(body), send)
 
     async def _send(self, api_key: int, version: int, body: bytes, *, is_flexible: bool) -> bytes:
         call = LaneRequest(
@@ -547,14 +547,14 @@ class NodeLink:
             version,
             body,
             is_flexible,
-            _deadline(self._timeout_s),
-            self._is_urgent,
-            timeout_s=self._timeout_s,
+            _deadline(self.timeout_s),
+            self.is_urgent,
+            timeout_s=self.timeout_s,
         )
         try:
-            return await self._endpoint()._request(self._lane, call)
+            return await self._endpoint().request(self.lane, call)
         except ConnectError as failure:
-            raise self._pool.explain(failure, self._node) from None
+            raise self.pool.explain(failure, self._node) from None
 
     def _endpoint(self) -> Endpoint:
         """Return the endpoint at the node's current address. Raises ConnectError if the address is unknown."""
@@ -566,51 +566,51 @@ class NodeLink:
                 "its address is unknown",
                 FailureKind.UNKNOWN_ADDRESS,
             )
-        return self._pool.endpoint(address)
+        return self.pool.endpoint(address)
 
 
 class AnyLink:
     """A `Link` to whichever broker responds. It stays with that broker until a request fails."""
 
     def __init__(self, pool: BrokerPool, lane: Lane, *, timeout_s: float, is_urgent: bool) -> None:
-        self._pool = pool
+        self.pool = pool
         self.gate = pool.gate
         self._choice = pool.choice
-        self._lane = lane
-        self._timeout_s = timeout_s
-        self._is_urgent = is_urgent
+        self.lane = lane
+        self.timeout_s = timeout_s
+        self.is_urgent = is_urgent
 
     @property
     def address(self) -> Address | None:
         """The address that currently serves this lane, or None before the first response and after a failure."""
-        chosen = self._choice.current(self._lane)
+        chosen = self._choice.current(self.lane)
         return chosen.address if chosen is not None else None
 
     async def versions(self) -> Mapping[int, VersionRange]:
         return await self._send_with_failover(
-            _deadline(self._timeout_s),
-            lambda endpoint, deadline: endpoint._connect(self._lane, deadline, is_urgent=self._is_urgent),
+            _deadline(self.timeout_s),
+            lambda endpoint, deadline: endpoint.connect(self.lane, deadline, is_urgent=self.is_urgent),
         )
 
     async def request(self, api_key: int, version: int, body: bytes, *, is_flexible: bool) -> bytes:
         send = partial(self._send, api_key, version, body, is_flexible=is_flexible)
-        return await self.gate.send(self._lane, len(body), send)
+        return await self.gate.send(self.lane, len(body), send)
 
     async def _send(self, api_key: int, version: int, body: bytes, *, is_flexible: bool) -> bytes:
-        deadline = _deadline(self._timeout_s)
+        deadline = _deadline(self.timeout_s)
         call = LaneRequest(
             api_key=api_key,
             version=version,
             body=body,
             is_flexible=is_flexible,
             deadline=deadline,
-            is_urgent=self._is_urgent,
+            is_urgent=self.is_urgent,
             has_alternatives=True,
-            timeout_s=self._timeout_s,
+            timeout_s=self.timeout_s,
         )
         try:
             return await self._send_with_failover(
-                deadline, lambda endpoint, due: endpoint._request(self._lane, replace(call, deadline=due))
+                deadline, lambda endpoint, due: endpoint.request(self.lane, replace(call, deadline=due))
             )
         except WithheldFromBrokerError as error:
             withheld = error
@@ -622,7 +622,7 @@ class AnyLink:
         while len(withheld) < _MAX_BROKERS_TRIED:
             connect_by = min(_deadline(_ALTERNATIVE_CONNECT_S), (_deadline(0) + call.deadline) / 2)
             try:
-                endpoint = await self._choice.another(self._lane, connect_by, excluded=withheld)
+                endpoint = await self._choice.another(self.lane, connect_by, excluded=withheld)
             except (ConnectError, NoResponseError):
                 break
             try:
@@ -630,37 +630,37 @@ class AnyLink:
             except WithheldFromBrokerError as error:
                 withheld[endpoint.address] = error
         # Advertised addresses come first: a request to any other address occupies every broker.
-        for address in sorted(withheld, key=lambda candidate: candidate not in self._pool.known().values()):
+        for address in sorted(withheld, key=lambda candidate: candidate not in self.pool.known().values()):
             if withheld[address].is_temporary:
                 return await self._request_at(
-                    self._pool.endpoint(address), replace(call, has_alternatives=False)
+                    self.pool.endpoint(address), replace(call, has_alternatives=False)
                 )
         raise first
 
     async def _request_at(self, endpoint: Endpoint, call: LaneRequest) -> bytes:
         """Send the request to a specific endpoint, and mark the endpoint as failed if it cannot be reached."""
         try:
-            return await endpoint._request(self._lane, call)
+            return await endpoint.request(self.lane, call)
         except NotSupportedError as error:
             raise NoResponseError(str(error)) from None  # the version was negotiated with another broker
         except (ConnectError, NoResponseError):
-            self._choice.mark_failed(self._lane, endpoint)
+            self._choice.mark_failed(self.lane, endpoint)
             raise
 
     async def _send_with_failover(
         self, deadline: float, send: Callable[[Endpoint, float], Awaitable[T]]
     ) -> T:
         """Call `send` with the preferred endpoint, and once more with a newly chosen one if connecting fails."""
-        endpoint = await self._choice.choose(self._lane, deadline, is_urgent=self._is_urgent)
+        endpoint = await self._choice.choose(self.lane, deadline, is_urgent=self.is_urgent)
         try:
             return await send(endpoint, deadline)
         except NoResponseError:
-            self._choice.mark_failed(self._lane, endpoint)
+            self._choice.mark_failed(self.lane, endpoint)
             raise
         except ConnectError as failure:
-            self._choice.mark_failed(self._lane, endpoint)
+            self._choice.mark_failed(self.lane, endpoint)
             if failure.step is ConnectStep.SASL:  # A login does not count against the timeout.
-                deadline = _deadline(self._timeout_s)
+                deadline = _deadline(self.timeout_s)
             first_failure = failure
         endpoint = await self._choose_after(first_failure, deadline)
         try:
@@ -669,14 +669,14 @@ class AnyLink:
             # The version was negotiated with the previous broker. During an upgrade, this one may not support it.
             raise NoResponseError(str(error)) from None
         except (ConnectError, NoResponseError):
-            self._choice.mark_failed(self._lane, endpoint)
+            self._choice.mark_failed(self.lane, endpoint)
             raise
 
     async def _choose_after(self, failure: ConnectError, deadline: float) -> Endpoint:
         """Choose another endpoint. Raises `failure` if it has left the others no time to connect."""
         is_spent = deadline <= _deadline(0)
         try:
-            return await self._choice.choose(self._lane, deadline, is_urgent=self._is_urgent)
+            return await self._choice.choose(self.lane, deadline, is_urgent=self.is_urgent)
         except AllAddressesFailedError as error:
             if is_spent and all(each.kind is FailureKind.TIMEOUT for each in error.failures):
                 raise failure from None

@@ -200,7 +200,7 @@ def describe_disconnect(error: BaseException, security: Security, *, is_first: b
     if not isinstance(error, EOFError | ConnectionResetError):
         return describe_connect_error(error, ConnectStep.CONNECT, security)[1]
     reason = "the connection was closed before the response arrived"
-    if not _may_require_sasl(error, security, is_first=is_first):
+    if not may_require_sasl(error, security, is_first=is_first):
         return reason
     return (
         f"{ConnectStep.SASL}: {reason}; the listener may require authentication (security.protocol is "
@@ -208,7 +208,7 @@ def describe_disconnect(error: BaseException, security: Security, *, is_first: b
     )
 
 
-def _may_require_sasl(error: BaseException, security: Security, *, is_first: bool) -> bool:
+def may_require_sasl(error: BaseException, security: Security, *, is_first: bool) -> bool:
     """Return whether a connection ended in the way in which a SASL listener ends an unauthenticated one."""
     return is_first and not security.protocol.has_sasl and isinstance(error, EOFError | ConnectionResetError)
 

@@ -93,7 +93,7 @@ async def _open_through_tunnel(
         raise TunnelConnectError(str(address), str(outcome), outcome.kind)
     if isinstance(outcome, Exception):
         raise outcome
-    progress._connect_s = min(time.monotonic() - started_at, _MAX_TUNNEL_DISTANCE_S)
+    progress.connect_s = min(time.monotonic() - started_at, _MAX_TUNNEL_DISTANCE_S)
     return outcome
 
 

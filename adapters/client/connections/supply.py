@@ -38,14 +38,14 @@ class ConnectPolicy:
     shares_connections: bool = False
     borrow: Callable[[Address], Connection | None] = lambda _: None
     """A function that takes an idle connection from another pool."""
-    _is_starting: bool = False
+    is_starting: bool = False
     """Whether a pool that shares nothing else still waits for its first Metadata response for all topics."""
 
-    def _may_join_reads(self, lane: Lane) -> bool:
+    def may_join_reads(self, lane: Lane) -> bool:
         """Return whether a lane may use the READ lane's connection."""
         if self.shares_connections:
             return lane in READ_LANES
-        return self._is_starting and lane in (Lane.READ, Lane.WHOLE)
+        return self.is_starting and lane in (Lane.READ, Lane.WHOLE)
 
 
 class ConnectionSupply:
@@ -84,7 +84,7 @@ class ConnectionSupply:
         return None
 
     @property
-    def _share_wait_s(self) -> float:
+    def share_wait_s(self) -> float:
         """How long a lane waits for another lane's request before it opens its own connection."""
         round_trip_s = self.policy.network.round_trip_s(self._address)
         return max(_SHARE_WAIT_ROUND_TRIPS * round_trip_s, _MIN_SHARE_WAIT_S)
@@ -95,7 +95,7 @@ class ConnectionSupply:
         timeout_s, share_until = deadline - loop.time(), None
         while (connection := self._take(lane)) is None:
             if self.shared_versions() is not None:
-                share_until = share_until or loop.time() + self._share_wait_s
+                share_until = share_until or loop.time() + self.share_wait_s
                 if loop.time() < share_until:
                     await asyncio.wait([self._next_change()], timeout=share_until - loop.time())
                     continue
@@ -133,7 +133,7 @@ class ConnectionSupply:
         self._close_spare(lane)
 
     def _is_current(self, connection: Connection) -> bool:
-        return self.policy.network.node(self._address)._is_current(connection)
+        return self.policy.network.node(self._address).is_current(connection)
 
     def _take(self, lane: Lane) -> Connection | None:
         """Take a connection that is ready now, if there is one."""
@@ -168,7 +168,7 @@ class ConnectionSupply:
             if budget_s >= MIN_ATTEMPT_S:
                 self._back_off.record_failure(error)
             node = self.policy.network.node(self._address)
-            node._record_connect_error(error)
+            node.record_connect_error(error)
             if error.is_silent and error.step is ConnectStep.SASL:
                 node.silence_s = 0.0  # It completed the handshake.
             elif error.is_silent:

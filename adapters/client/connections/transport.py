@@ -29,8 +29,8 @@ from ktui._adapters.client.connections.frame_reader import FrameReader, Response
 from ktui._adapters.client.connections.link import VersionRange
 from ktui._adapters.client.connections.reasons import (
     UnexpectedBytesError,
-    _may_require_sasl,
     describe_disconnect,
+    may_require_sasl,
 )
 from ktui._adapters.client.connections.request_frames import API_VERSIONS, RawRequest, decode_versions
 from ktui._adapters.client.connections.socket_opener import SocketOpener
@@ -101,19 +101,19 @@ class Transport(AIOKafkaConnection):  # type: ignore[misc]
         self._address = address
         self._connector = connector
         self.waits_for_token = False
-        self._token_expires_at = inf
+        self.token_expires_at = inf
         """The `exp` claim of the token, unless it had already passed when the login began."""
         self.kerberos: KerberosAuthenticator | None = None
         self.is_password_sent = False
-        self._explained = partial(connector.openings.explain_error, address)
-        self._ended_by: BaseException | None = None
-        self._on_lost: Callable[[float], None] | None = None
+        self.explained = partial(connector.openings.explain_error, address)
+        self.ended_by: BaseException | None = None
+        self.on_lost: Callable[[float], None] | None = None
         self._max_response_bytes = _MAX_HANDSHAKE_BYTES
         self._response_count = 0
-        self._early_request = early_request
+        self.early_request = early_request
         """A request to send right behind ApiVersions, until its response is taken."""
         self._early_response: asyncio.Future[bytes] | None = None
-        self._early_sent_at = 0.0
+        self.early_sent_at = 0.0
         self.came_at = 0.0
         """The time at which the last response arrived."""
         self.ranges: dict[int, VersionRange] = {}
@@ -136,7 +136,7 @@ class Transport(AIOKafkaConnection):  # type: ignore[misc]
             )
         except ConnectionError as error:
             sock.close()
-            raise await self._explained(error) from None
+            raise await self.explained(error) from None
         except BaseException:
             # After a late cancellation, asyncio is still closing TLS gracefully and owns the descriptor.
             protocol.abort()
@@ -145,7 +145,7 @@ class Transport(AIOKafkaConnection):  # type: ignore[misc]
         tls: ssl.SSLObject | None = transport.get_extra_info("ssl_object")
         certificate = tls.getpeercert(binary_form=True) if tls is not None else None
         self.certificate = parse_validity(certificate) if certificate else None
-        self._reader, self._protocol = reader, protocol
+        self.reader, self._protocol = reader, protocol
         self._writer = asyncio.StreamWriter(transport, protocol, reader, self._loop)
         self._read_task = self._create_reader_task()
         progress.step = ConnectStep.PROTOCOL
@@ -165,7 +165,7 @@ class Transport(AIOKafkaConnection):  # type: ignore[misc]
             token = await self._connector.tokens.token(self._host)
             self.waits_for_token = False
             if (expiry := token_expiry(token)) is not None and expiry.timestamp() > time.time():
-                self._token_expires_at = expiry.timestamp()
+                self.token_expires_at = expiry.timestamp()
             self._sasl_oauth_token_provider = _StaticTokenProvider(token, self._connector.tokens.extensions)
         await self._do_sasl_handshake()
 
@@ -176,18 +176,18 @@ class Transport(AIOKafkaConnection):  # type: ignore[misc]
     async def _do_version_lookup(self) -> None:
         """Send ApiVersions v0 and store the node's supported versions."""
         versions = self.send(RawRequest(API_VERSIONS, 0, b"", is_flexible=False))
-        if self._early_request is not None:
-            self._early_sent_at = time.monotonic()
-            self._early_response = asyncio.ensure_future(super().send(self._early_request))
+        if self.early_request is not None:
+            self.early_sent_at = time.monotonic()
+            self._early_response = asyncio.ensure_future(super().send(self.early_request))
             self._early_response.add_done_callback(lambda done: done.cancelled() or done.exception())
         self.ranges = decode_versions(await versions)
         self._versions = dict(self.ranges)
 
-    def _take_early_response(self, request: RawRequest) -> Awaitable[bytes] | None:
+    def take_early_response(self, request: RawRequest) -> Awaitable[bytes] | None:
         """Return an awaitable for the response if this is the request that was sent with ApiVersions."""
-        if request is not self._early_request or self._early_response is None:
+        if request is not self.early_request or self._early_response is None:
             return None
-        response, self._early_request, self._early_response = self._early_response, None, None
+        response, self.early_request, self._early_response = self._early_response, None, None
         return self._track_response(response)
 
     def send(self, request: Any, expect_response: bool = True) -> Awaitable[Any]:
@@ -227,17 +227,17 @@ class Transport(AIOKafkaConnection):  # type: ignore[misc]
             self._closing_cause(cause), self._connector.security, is_first=self._is_unproven
         )
 
-    def _closing_kind(self, cause: BaseException) -> FailureKind:
+    def closing_kind(self, cause: BaseException) -> FailureKind:
         """Return the kind that goes with `closing_reason`."""
         cause = self._closing_cause(cause)
         if isinstance(cause, TunnelError) and cause.kind._is_tunnel:
             return cause.kind
-        needs_sasl = _may_require_sasl(cause, self._connector.security, is_first=self._is_unproven)
+        needs_sasl = may_require_sasl(cause, self._connector.security, is_first=self._is_unproven)
         return FailureKind.SASL_REQUIRED if needs_sasl else FailureKind.OTHER
 
     def _closing_cause(self, cause: BaseException) -> BaseException:
         """Return the error that ended the connection. EOFError is also raised for a request sent after that."""
-        return (self._ended_by or cause) if isinstance(cause, EOFError) else cause
+        return (self.ended_by or cause) if isinstance(cause, EOFError) else cause
 
     @property
     def _is_unproven(self) -> bool:
@@ -287,7 +287,7 @@ class Transport(AIOKafkaConnection):  # type: ignore[misc]
         transport = self_ref()
         if transport is None:
             return
-        reader, explained = transport._reader, transport._explained
+        reader, explained = transport.reader, transport.explained
         del transport
         raise await explained(await wait_for_stream_end(reader))
 
@@ -299,10 +299,10 @@ class Transport(AIOKafkaConnection):  # type: ignore[misc]
         error = read_task.exception()
         transport = self_ref()
         if transport is not None:
-            transport._ended_by = error
+            transport.ended_by = error
             transport.close(exc=error)
-            if transport._on_lost is not None:
-                transport._on_lost(time.monotonic() - transport.came_at)
+            if transport.on_lost is not None:
+                transport.on_lost(time.monotonic() - transport.came_at)
 
 
 class _StaticTokenProvider(AbstractTokenProvider):  # type: ignore[misc]

@@ -60,7 +60,7 @@ def compress(codec: int, data: bytes | bytearray) -> bytes:
     return bytes({GZIP: cramjam.gzip, ZSTD: cramjam.zstd}[codec].compress(data, level=7))
 
 
-def _size_on_broker(codec: int, data: bytes) -> int:
+def size_on_broker(codec: int, data: bytes) -> int:
     """Estimate the size of a batch's records once a broker has compressed them at its default level.
 
     The estimate errs on the high side, because the broker's libraries differ from these.

@@ -36,7 +36,7 @@ class ChangeResult:
         """Kafka's name for the error code."""
         return error_code_name(self.code)
 
-    def _text_for(self, partition: tuple[str, int]) -> str:
+    def text_for(self, partition: tuple[str, int]) -> str:
         """Format a partition's error as `topic-0: reason`."""
         return f"{partition[0]}-{partition[1]}: {self.reason}"
 

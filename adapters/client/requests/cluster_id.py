@@ -36,9 +36,9 @@ async def read_cluster_id(link: Link) -> str | None:
     return _decode_header(raw.version, raw.data).cluster_id or None
 
 
-def _brokers_named_at_verification(pool: BrokerPool) -> dict[int, Address]:
+def brokers_named_at_verification(pool: BrokerPool) -> dict[int, Address]:
     """Return the live brokers in the response that last verified a connection, without sending a request."""
-    response = None if pool.identity is None else pool.identity._last_metadata
+    response = None if pool.identity is None else pool.identity.last_metadata
     brokers = () if response is None else _decode_header(*response).brokers
     return {broker.id: Address(broker.host, broker.port) for broker in brokers}
 

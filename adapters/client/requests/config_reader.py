@@ -46,7 +46,7 @@ async def config_reader_for(link: Link) -> ConfigReader | None:
     if (
         _IS_BYPASSED.get()
         or not isinstance(link, NodeLink | AnyLink)
-        or (get := link._pool._config_reader) is None
+        or (get := link.pool.config_reader) is None
     ):
         return None
     return cast(ConfigReader, get()) if is_zookeeper_broker(await link.versions()) else None

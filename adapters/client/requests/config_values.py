@@ -118,7 +118,7 @@ def decode_config_type(code: int) -> ConfigType | None:
     return _TYPES.get(code)
 
 
-def config_values(told: Iterable[Any]) -> dict[str, ConfigValue]:
+def config_values(entries: Iterable[Any]) -> dict[str, ConfigValue]:
     """Convert one resource's DescribeConfigs entries to config values by key."""
     return {
         entry.name: ConfigValue(
@@ -134,5 +134,5 @@ def config_values(told: Iterable[Any]) -> dict[str, ConfigValue]:
                 for synonym in getattr(entry, "synonyms", ())
             ),
         )
-        for entry in told
+        for entry in entries
     }

@@ -30,12 +30,12 @@ async def last_batch_epochs(link: Link, topic: str, ends: Mapping[int, int], hig
     searches = {index: range(highest + 1) for index in ends if index not in epochs}
     while searches:
         guesses = {index: remaining[len(remaining) // 2] for index, remaining in searches.items()}
-        asks = [
+        requests = [
             PartitionFetch(index, ends[index] + 1, 1, last_epoch=guess) for index, guess in guesses.items()
         ]
         parts = {
             part.partition: part
-            for part in (await fetch(link, FetchedTopic(topic, None), asks, _OPTIONS)).parts
+            for part in (await fetch(link, FetchedTopic(topic, None), requests, _OPTIONS)).parts
         }
         for index, guess in guesses.items():
             part, remaining, end = parts.get(index), searches.pop(index), ends[index]

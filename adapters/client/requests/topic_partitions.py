@@ -70,7 +70,7 @@ async def describe_topic_partitions(link: Link, name: str) -> TopicPartitions:
             if topic is None:
                 raise ProtocolError(f"DescribeTopicPartitions: the response does not include topic {name}")
             api_name = ApiKey.DESCRIBE_TOPIC_PARTITIONS.title
-            raise_for_code(topic.error_code, needs=f"Describe on topic {name}", asked=api_name)
+            raise_for_code(topic.error_code, needs=f"Describe on topic {name}", request=api_name)
         before = len(rows)
         rows |= {part.partition_index: _parse_partition(part) for part in topic.partitions}
         next_cursor = response.next_cursor
@@ -105,7 +105,7 @@ async def describe_partitions_by_topic(link: Link, names: Sequence[str]) -> dict
             raise ProtocolError("DescribeTopicPartitions: the cursor does not advance")
 
 
-async def _topic_names_with_prefix(link: Link, prefix: str) -> list[str]:
+async def topic_names_with_prefix(link: Link, prefix: str) -> list[str]:
     """Return the names of the topics that start with the prefix. Brokers page through all topics in name order."""
     names: list[str] = []
     start: str = prefix

@@ -136,7 +136,7 @@ class TimeLookup:
     @classmethod
     def for_reader(cls, reader: PartitionReader, *, is_exact: bool = True) -> TimeLookup:
         """Return a lookup in the topic of a reader."""
-        return cls.for_topics(reader._client, [reader._description], reader._leaders, is_exact=is_exact)
+        return cls.for_topics(reader.client, [reader.description], reader.leaders, is_exact=is_exact)
 
     @classmethod
     def for_link(cls, link: Link) -> TimeLookup:

@@ -414,7 +414,7 @@ class Decoder:
                     schema=f"schema {reference.schema}",
                     type_name=read.type_of(content),
                     fingerprint=read.fingerprint,
-                    _reader=read,
+                    reader=read,
                     _underlying=partial(read._read_underlying, content) if read._read_underlying else None,
                 )
             except _decode_errors(form) as error:

@@ -34,7 +34,7 @@ class KeyShortcuts:
     def avro_text(self, key: bytes) -> bytes | None:
         """Return the type name and JSON of a key whose Avro schema was used before, or None for any other key."""
         known = self._avro.get(key[:PREFIX])
-        if known is None or (reader := known._reader) is None or split_window(key):
+        if known is None or (reader := known.reader) is None or split_window(key):
             return None
         try:
             text = f"{reader.type_of(key[PREFIX:])} {reader.read(key[PREFIX:])}"

@@ -227,11 +227,11 @@ class KeyTest:
         typed = self.typed
         if prefix in self._needles or len(self._needles) >= _MAX_SCHEMAS or (typed and typed._has_escapes):
             return
-        if reading._reader is not None:
+        if reading.reader is not None:
             others = set(
                 filter(None, (typed.encodings.get(TextForm.INT64), typed._printed_bytes) if typed else ())
             )
-            self._needles[prefix] = [reading._reader._needles(value) | others for value in self._values]
+            self._needles[prefix] = [reading.reader._needles(value) | others for value in self._values]
 
     def _cannot_match(self, key: bytes) -> bool:
         """Return True if the key's bytes lack one of the typed values, which is much faster than decoding them."""

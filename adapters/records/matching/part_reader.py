@@ -118,7 +118,7 @@ class PartReader:
         elif inner.form is TextForm.CONNECT and self.part is RecordPart.KEY and not LOGICAL_NAME.search(data):
             self.forms.add(TextForm.JSON)
         else:
-            self.forms.add(TextForm.AVRO if inner._reader else inner.form)
+            self.forms.add(TextForm.AVRO if inner.reader else inner.form)
 
     def _decode(self, record: RecordContents, data: bytes) -> DecodedText | None:
         if type(record) is MaskedRecord and (masked := record.reading(self.part)):

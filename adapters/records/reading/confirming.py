@@ -49,23 +49,23 @@ async def find_while_preparing(
 
 def record_confirmation(context: TailContext, confirmation: Confirmation, *, is_first: bool) -> None:
     """Update the tail's doubt about its metadata, and name any stale broker in a note."""
-    before, doubt = context._doubt, confirmation.doubt(context.spec.topic)
+    before, doubt = context.doubt, confirmation.doubt(context.spec.topic)
     if is_first:
-        context._doubt = doubt
+        context.doubt = doubt
     elif context.spec.follows:
         # A refresh has only one witness, whose silence is not worth a note.
-        context._doubt = doubt if doubt is None or doubt.is_dispute else before
+        context.doubt = doubt if doubt is None or doubt.is_dispute else before
     elif before is not None and confirmation.stale:
         # A bounded tail keeps the end offsets that it listed at its start.
-        context._doubt = Doubt(
+        context.doubt = Doubt(
             Verdict.DISPUTED, f"{name_senders(confirmation.stale)} fell behind the other brokers"
         )
-    if before is not None and context._doubt != before:
+    if before is not None and context.doubt != before:
         context._withdraw_note(before.sentence)
     if confirmation.stale_note is not None:
         context.note_once(confirmation.stale_note)
-    if context._doubt is not None and context._doubt != before:
-        context.note_once(context._doubt.sentence)
+    if context.doubt is not None and context.doubt != before:
+        context.note_once(context.doubt.sentence)
     if confirmation.view.lacks(context.spec.topic):
         _leave_stale_leaders(context, confirmation)
 

@@ -93,7 +93,7 @@ class TailContext:
         """True if a fetch has got no response since the coordinator last checked."""
         self.has_undecoded = False
         """True if the filter met a key or value that it could not decode."""
-        self._doubt: Doubt | None = None
+        self.doubt: Doubt | None = None
         """The reason why other brokers have not confirmed the topic's leaders and partitions."""
         self._is_confirming = False
         """True while the positions rest on the first broker's word alone."""
@@ -390,7 +390,7 @@ class TailContext:
             stopped=self.stopped,
             sentence=self.sentence,
             filter_revision=self.filter_revision,
-            _doubt=self._doubt,
+            doubt=self.doubt,
             _samples=dict(self._sampler.samples),
             has_undecoded=self.has_undecoded or not (interpreter is None or interpreter.is_conclusive),
             hints=() if interpreter is None else tuple(interpreter.explain(has_matches=bool(self.matched))),

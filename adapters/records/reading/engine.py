@@ -244,7 +244,7 @@ class TailEngine:
         if now - self._unknown_since < _UNKNOWN_TOPIC_GRACE_S:
             return
         if not context.cursors:
-            error, doubt = unknown_topic_error(context.spec.topic), context._doubt
+            error, doubt = unknown_topic_error(context.spec.topic), context.doubt
             context.fail(
                 error if doubt is None else RequestError(error.code, error.name, f"{error} {doubt.sentence}")
             )

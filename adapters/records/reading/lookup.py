@@ -33,7 +33,7 @@ class TopicLookup:
     def __init__(
         self, pool: BrokerPool, topic: str, *, timeout_s: float, expect_cluster_id: str | None = None
     ) -> None:
-        self._pool = pool
+        self.pool = pool
         self._topic = topic
         self._timeout_s = timeout_s
         self._expected = expect_cluster_id
@@ -52,7 +52,7 @@ class TopicLookup:
         The first call asks two other brokers as well, and later calls one of them in turn. Raises AdapterError.
         """
         check = MetadataCheck(
-            self._pool, [self._topic], timeout_s=self._timeout_s, is_urgent=True, turn=self._turn
+            self.pool, [self._topic], timeout_s=self._timeout_s, is_urgent=True, turn=self._turn
         )
         confirmation = self._confirmation = await check.run(self._take_first_view)
         view, self._turn = confirmation.view, (self._turn or 0) + 1
@@ -73,7 +73,7 @@ class TopicLookup:
 
     async def knows_only_other_topics(self) -> bool:
         """Return whether the broker lists topics, but not this one. An error counts as no."""
-        link = self._pool.bootstrap_link(Lane.READ, timeout_s=self._timeout_s)
+        link = self.pool.bootstrap_link(Lane.READ, timeout_s=self._timeout_s)
         try:
             response = await run_steps(MetadataDecoder().decode_named(await fetch_metadata(link, None)))
         except AdapterError:
@@ -117,7 +117,7 @@ class TopicLookup:
             )
             return result
 
-        client = KafkaClient(self._pool, timeout_s=self._timeout_s)
+        client = KafkaClient(self.pool, timeout_s=self._timeout_s)
         fetcher = Fetcher(client, [TopicDescription(self._topic, topic_id, False, ())], read_committed=False)
         fetcher.leaders = LeaderMap()  # The client looks them up in the rare case that records must be read.
         keys = [(self._topic, partition) for partition in leaders]
@@ -126,7 +126,7 @@ class TopicLookup:
 
     async def local_partitions(self, leader: int, offsets: Mapping[int, int]) -> set[int]:
         """Return the partitions whose offset is known to be on this leader's disk, or an empty set after an error."""
-        link = self._pool.link(leader, Lane.READ, timeout_s=self._timeout_s)
+        link = self.pool.link(leader, Lane.READ, timeout_s=self._timeout_s)
         try:
             return await local_partitions(link, self._topic, offsets)
         except AdapterError:
@@ -146,9 +146,9 @@ class TopicLookup:
         return dict(found)
 
     def _link(self, leader: int, lane: Lane) -> Link:
-        if lane is Lane.TAIL and self._pool.shares_connections:
+        if lane is Lane.TAIL and self.pool.shares_connections:
             lane = Lane.READ  # It pipelines the requests, and then hands its connection to the tail.
-        return self._pool.link(leader, lane, timeout_s=self._timeout_s)
+        return self.pool.link(leader, lane, timeout_s=self._timeout_s)
 
 
 def _by_leader(wanted: Iterable[int], leaders: Mapping[int, int]) -> dict[int, list[int]]:

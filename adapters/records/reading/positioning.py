@@ -233,7 +233,7 @@ async def _look_up_earlier_ends(
         return {}
     results = await lookup._records_at_time(leaders, beginning.lookup_ms, run.topic_id, Lane.READ)
     if any(map(is_future, results.values())):
-        reader = run.reader(lookup._pool, read_committed=False)
+        reader = run.reader(lookup.pool, read_committed=False)
         results = await skip_old_future_records(reader, results, ends, beginning.lookup_ms)
     if undated := sorted(partition for partition, result in results.items() if is_future(result)):
         run.note_once(

@@ -324,10 +324,10 @@ def make_filter_adapter(
         run._note_for_filter(message)
 
     masks, matcher = Masks(target.mask_rules), DisplayMatcher
-    if target._visitor_masks is not None and target.mask_rules:
+    if target.visitor_masks is not None and target.mask_rules:
         from ktui._adapters.records.matching.visitor_matcher import VisitorMatcher
 
-        masks, matcher = target._visitor_masks(target.mask_rules), VisitorMatcher
+        masks, matcher = target.visitor_masks(target.mask_rules), VisitorMatcher
     # An example key is shown in the format that it has, even if the user stated another.
     decoder = Decoder(
         registry, masks, formats=AUTO_FORMATS, commands=target.decoder_commands, samples=run._sampler.samples

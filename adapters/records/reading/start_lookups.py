@@ -147,7 +147,7 @@ class StartLookups:
         network, address = self._pool.network, self._pool.address_of(lookup.leader)
         since = max(lookup.started_at, self._heard_at(lookup.leader), network.logged_in_at())
         # Until it responds, only its TCP handshake shows that a broker is farther away than the others.
-        connect_s = max((attempt._connect_s for attempt in network.attempts.values()), default=0.0)
+        connect_s = max((attempt.connect_s for attempt in network.attempts.values()), default=0.0)
         usual_s = network.setup_s + network.round_trip_s(address)
         return since + max(usual_s + silence_s, _HANDSHAKE_ROUND_TRIPS * connect_s)
 

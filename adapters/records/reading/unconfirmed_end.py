@@ -41,7 +41,7 @@ async def fetch_unconfirmed_ends(
     """Fetch from these offsets, and return the responses of the partitions whose high watermark has reached them."""
     if not offsets:
         return {}
-    reader = run.reader(lookup._pool, read_committed=run.spec.isolation is Isolation.READ_COMMITTED)
+    reader = run.reader(lookup.pool, read_committed=run.spec.isolation is Isolation.READ_COMMITTED)
     results = await reader.fetch_many(offsets, partition_bytes=1, total_bytes=1)
     return {
         partition: result

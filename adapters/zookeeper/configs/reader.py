@@ -78,7 +78,7 @@ class TopicConfigReader:
         topic_ids: Mapping[str, bytes | None],
     ) -> None:
         self.identity = pool.identity
-        self._pool, self._target, self._policy = pool, target, pool.guard._policy
+        self._pool, self._target, self._policy = pool, target, pool.guard.policy
         self._cluster_id = cluster_id = pool.identity.cluster_id if pool.identity else None
         self._is_disabled = self._policy.is_overridden or not (target.zookeeper or may_discover(target))
         self._broker = RandomBroker(pool, cluster_id)
@@ -116,7 +116,7 @@ class TopicConfigReader:
 
     @property
     def has_overdue_read(self) -> bool:
-        return any(permit.request.overdue_at <= time.time() for permit in self._pool.guard._pending_reads)
+        return any(permit.request.overdue_at <= time.time() for permit in self._pool.guard.pending_reads)
 
     @property
     def suspects_outage(self) -> bool:
@@ -378,4 +378,4 @@ def _only_keys(results: ConfigsByTopic, keys: Sequence[str] | None) -> ConfigsBy
 def _redirect(link: Link, address: Address) -> Link:
     """Return a link with the same pool, lane and timeout, but to another address."""
     assert isinstance(link, NodeLink | AnyLink)
-    return link._pool.link(address, link._lane, timeout_s=link._timeout_s, is_urgent=link._is_urgent)
+    return link.pool.link(address, link.lane, timeout_s=link.timeout_s, is_urgent=link.is_urgent)

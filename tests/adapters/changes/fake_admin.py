@@ -260,10 +260,10 @@ class _FakeClient(KafkaClient):
     ) -> dict[str, TopicDescription | RequestError]:
         return {name: await self._admin.topic(name) or unknown_topic(name) for name in names}
 
-    async def _describe_on_all_brokers(self, name: str) -> TopicDescription | RequestError:
+    async def describe_on_all_brokers(self, name: str) -> TopicDescription | RequestError:
         return (await self.describe_topics([name]))[name]
 
-    async def _topic_names(self, *, only_degraded: bool = False) -> list[str]:
+    async def topic_names(self, *, only_degraded: bool = False) -> list[str]:
         return list(self._admin.topics)
 
     async def on_controller(self, send: Callable[[Link], Awaitable[T]], timeout_s: float) -> T:

@@ -243,7 +243,7 @@ async def test_command_checks_the_facts_again_only_after_a_prompt(
 
 
 def in_doubt(stage: Stage, verdict: Verdict):
-    return replace(stage.admin.topics["orders"], _doubt=Doubt(verdict, "of broker 2"))
+    return replace(stage.admin.topics["orders"], doubt=Doubt(verdict, "of broker 2"))
 
 
 @pytest.mark.parametrize("age_s", [0, 10**6])
@@ -286,7 +286,7 @@ async def test_silent_replica_refuses_a_deletion_unless_the_plan_shows_it(
     stage = Stage(tmp_path)
     InMemoryCluster(stage.admin)
     doubts = (broker and Doubt(Verdict.UNCONFIRMED, f"of broker {broker}") for broker in (planned, checked))
-    views = [replace(stage.admin.topics["orders"], _doubt=doubt) for doubt in doubts]
+    views = [replace(stage.admin.topics["orders"], doubt=doubt) for doubt in doubts]
     monkeypatch.setattr(disputes, "describe_on_all_brokers", AsyncMock(side_effect=views))
     plan = await stage.plan(DeleteTopic("orders"))
     assert ("of broker 2" in str(plan.warnings), await refusal(stage, plan)) == (bool(planned), guard)
@@ -303,7 +303,7 @@ async def test_fewer_unresponsive_brokers_do_not_refuse_a_deletion(
     doubts = (
         Doubt(Verdict.UNCONFIRMED, f"of {brokers}", frozenset(brokers)) for brokers in ({2, 3}, checked)
     )
-    views = [replace(stage.admin.topics["orders"], _doubt=doubt) for doubt in doubts]
+    views = [replace(stage.admin.topics["orders"], doubt=doubt) for doubt in doubts]
     monkeypatch.setattr(disputes, "describe_on_all_brokers", AsyncMock(side_effect=views))
     assert await refusal(stage, await stage.plan(DeleteTopic("orders"))) == guard
 

@@ -93,7 +93,7 @@ async def test_wait_is_limited_to_a_minute_or_a_typed_timeout(
     admin, operator_of, timeout_s, waits, sent
 ) -> None:
     requests = throttle(admin, "create", {"new": list(waits)})
-    target = ConnectionConfig(timeout_s=timeout_s or 10, _is_timeout_typed=bool(timeout_s))
+    target = ConnectionConfig(timeout_s=timeout_s or 10, is_timeout_typed=bool(timeout_s))
     with pytest.raises(RequestError) as refused:
         await apply(operator_of(target), CreateTopic("new"))
     assert (refused.value.code, len(requests)) == (THROTTLED, sent)

@@ -183,7 +183,7 @@ async def test_deletion_plans_for_several_topics_download_the_topic_list_once(
 ) -> None:
     cluster.admin.put("others", ((1,),))
     monkeypatch.setattr(
-        type(cluster.admin.client), "_topic_names", download := AsyncMock(return_value=["orders", "others"])
+        type(cluster.admin.client), "topic_names", download := AsyncMock(return_value=["orders", "others"])
     )
     executor, changes = operator_of(), (DeleteTopic("orders"), DeleteTopic("others"))
     for attempt in (1, 2):

@@ -117,7 +117,7 @@ def test_kill_is_flagged_at_once_although_idle_timeouts_have_slowed_the_probes(c
     async def scenario() -> None:
         network, address = cluster.poll_state.pool.network, Address(HOST, 2)
         for _ in range(20):
-            network._report_failure(address, 10.0)
+            network.report_failure(address, 10.0)
             await asyncio.sleep(1)
         cluster.probes.clear()
         cluster.disconnect(2)
@@ -195,7 +195,7 @@ def test_rejoin_replaces_only_older_connections_and_never_resends_a_change(clust
 
         async def connection_of(lane: Lane) -> object:
             await ping(pool.link(2, lane, timeout_s=1))
-            return pool.endpoint(Address(HOST, 2)).lane(lane)._connection
+            return pool.endpoint(Address(HOST, 2)).lane(lane).connection
 
         old = await connection_of(Lane.FETCH)
         cluster.held.add((2, ApiKey.DELETE_TOPICS))
@@ -203,7 +203,7 @@ def test_rejoin_replaces_only_older_connections_and_never_resends_a_change(clust
         change = asyncio.create_task(link.request(ApiKey.DELETE_TOPICS, 1, b"", is_flexible=False))
         await asyncio.sleep(1)
         rejoined_at, new = time.monotonic(), await connection_of(Lane.TAIL)
-        pool._renew_connections(2, opened_before=rejoined_at)
+        pool.renew_connections(2, opened_before=rejoined_at)
 
         assert await connection_of(Lane.FETCH) is not old
         assert await connection_of(Lane.TAIL) is new

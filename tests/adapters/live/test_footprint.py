@@ -94,7 +94,7 @@ class IdleConsole:
         async def work() -> None:
             self.cluster = cluster = make_cluster(self.brokers.target, StatePublisher(self.states.append))
             cluster.poll.state.rests = rests
-            cluster.pool.guard._policy.role = Role.CONSOLE
+            cluster.pool.guard.policy.role = Role.CONSOLE
             cluster.poll.set_visible_topics(["orders"])
             cluster.groups.set_interest(GroupInterest(has_list=True, groups=frozenset({GROUP, "other"})))
             running = asyncio.create_task(cluster.run(with_groups=True, with_connectors=True))

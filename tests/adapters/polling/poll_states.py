@@ -56,7 +56,7 @@ class NowherePool:
     def address_of(self, broker: int) -> Address | None:
         return self.learned.get(broker)
 
-    def _renew_connections(self, broker: int, *, opened_before: float) -> None:
+    def renew_connections(self, broker: int, *, opened_before: float) -> None:
         """Do nothing, since there are no connections."""
 
     def learn(self, brokers: Mapping[int, Address]) -> None:

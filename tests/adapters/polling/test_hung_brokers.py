@@ -37,10 +37,10 @@ async def test_node_is_hung_from_an_ignored_connection_until_it_responds_or_refu
 ) -> None:
     node = NodeMeter()
     for step, kind in failures:
-        node._record_connect_error(ConnectError("host:1", step, "failed", kind))
-    assert node._is_hung is is_hung
+        node.record_connect_error(ConnectError("host:1", step, "failed", kind))
+    assert node.is_hung is is_hung
     node.record_response()
-    assert not node._is_hung
+    assert not node.is_hung
 
 
 @pytest.mark.parametrize(

@@ -178,7 +178,7 @@ async def test_all_lanes_move_to_the_controller_if_stale_brokers_outvote_it(
     polled, _ = state(Mode.ZOOKEEPER)
     pool = polled.pool = BrokerPool([ADDRESSES[bootstrap]])
     pool.learn(ADDRESSES)
-    pool.choice._prefer(pool.endpoint(ADDRESSES[bootstrap]))
+    pool.choice.prefer(pool.endpoint(ADDRESSES[bootstrap]))
     leaders = (2, 3) if is_dropped else ALL
     snapshot = cluster(
         topic("orders", [partition(i, ALL, ALL, leader=each) for i, each in enumerate(leaders)])

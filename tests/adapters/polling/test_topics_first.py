@@ -48,7 +48,7 @@ async def test_broker_list_waits_for_topics_from_a_current_broker(
             await hold()
             senders.append(endpoint.address)
 
-    monkeypatch.setattr(Endpoint, "_connect", connect)
+    monkeypatch.setattr(Endpoint, "connect", connect)
     barrier = TopicsFirst(polled, topics := Topics(polled))
     with _in_background(topics.run()):
         await in_flight.wait()

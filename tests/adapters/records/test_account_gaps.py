@@ -62,7 +62,7 @@ GAPS = {
     ),
     "the end of partition 0 ": ("unread", view({"position": None})),
     "the end of partitions 0, 1, 2, 3, 4, 5 and 10 more ": ("unread", view(*[UNREAD] * 16)),
-    "the metadata may be stale": ("metadata-disputed", view({}, _doubt=Doubt(Verdict.DISPUTED, "why"))),
+    "the metadata may be stale": ("metadata-disputed", view({}, doubt=Doubt(Verdict.DISPUTED, "why"))),
     "partition 1 was truncated": ("truncated", view({}, {**UNREAD, "was_truncated": True})),
     "3 offsets in partition 1 are blocked": (
         "open-transaction",
@@ -166,7 +166,7 @@ def test_read_starts_at_the_beginning_only_if_every_partition_is_known_to(places
 def test_search_combines_the_offsets_and_doubts_of_its_topics() -> None:
     place = {"offsets": OffsetAccount(1, 2, 3, 4)}
     account = view(
-        topics=(view(place), view(place, place, _doubt=Doubt(Verdict.UNCONFIRMED, "alone")))
+        topics=(view(place), view(place, place, doubt=Doubt(Verdict.UNCONFIRMED, "alone")))
     ).account
     assert (account.offsets, account.conclusion) == ((3, 6, 9, 12, 0), "Reached the end.")
 

@@ -36,9 +36,9 @@ class _Proxy(LocalServer):
         """The number of rejected authentication attempts."""
         self.received: list[tuple[str, int]] = []
         """The requested hosts and ports, as the client sent them."""
-        super().__init__(lambda client: self._join(client, treat(client)), port)
+        super().__init__(lambda client: self.join(client, treat(client)), port)
 
-    def _join(self, client: socket.socket, server: socket.socket | None) -> None:
+    def join(self, client: socket.socket, server: socket.socket | None) -> None:
         if server is None:
             client.close()
             return

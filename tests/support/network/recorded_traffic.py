@@ -99,7 +99,7 @@ class RecordingProxy(Socks):
         self.is_checked = False
         super().__init__()
 
-    def _join(self, client: socket.socket, server: socket.socket | None) -> None:
+    def join(self, client: socket.socket, server: socket.socket | None) -> None:
         if server is None:
             client.close()
             return

@@ -139,7 +139,7 @@ def test_reader_gets_the_masks_or_a_warning(profile, cluster_id, topics, masks, 
 
 
 def test_enforcement_without_a_cluster_id_breaks_the_file_but_not_the_connection(capsys):
-    assert target_with(PRODUCTION + "enforce_safeguards = true")._guarded_profiles == ()
+    assert target_with(PRODUCTION + "enforce_safeguards = true").guarded_profiles == ()
     assert "expect_cluster_id" in capsys.readouterr().err
     with pytest.raises(ConfigError):
         read_config()

@@ -110,7 +110,7 @@ def _partitions_in_class(snapshot: ClusterSnapshot, wanted: PartitionClass) -> I
     for chunk in snapshot.topics.chunks:
         for topic in chunk.topics if chunk.health.of_class(wanted) else ():
             if topic.health.of_class(wanted):
-                for index, partition_class in topic.troubles():
+                for index, partition_class in topic.unhealthy_partitions():
                     if partition_class is wanted:
                         yield topic, partition_at(topic.table, index), partition_class
 

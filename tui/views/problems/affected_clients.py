@@ -48,7 +48,7 @@ class KnownClients:
 
 
 def affected_client_lines(
-    problem: Problem, damage: PartitionImpact, users: KnownClients, *, _is_hung: bool = False
+    problem: Problem, damage: PartitionImpact, users: KnownClients, *, is_hung: bool = False
 ) -> Iterator[Line]:
     """Yield lines that say which clients a problem affects, or would affect after one more failure.
 
@@ -69,7 +69,7 @@ def affected_client_lines(
         yield _affects_line(join_with_conjunction([*names, f"{more:,} more"] if more > 0 else names, "and"))
     else:
         affected = [_describe_clients(problem, stopped, users.readers)] if stopped else []
-        if _is_hung:
+        if is_hung:
             affected.append(f"clients still waiting for broker {about.broker}, until their requests time out")
         if affected:
             yield _affects_line(", and ".join(affected))

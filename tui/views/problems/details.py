@@ -67,7 +67,7 @@ def detail_lines(
                 (TextRun(safe(problem.reason), Tone.MUTED if problem.start_first is None else Tone.WARN),)
             )
     is_hung = problem.about.broker is not None and problem.about.broker in hung_brokers(snapshot.faults)
-    for line in (*impact, *affected_client_lines(problem, damage, users, _is_hung=is_hung)):
+    for line in (*impact, *affected_client_lines(problem, damage, users, is_hung=is_hung)):
         yield from _wrap_and_indent(line, text_width)
     if caused := [other for other in problems.problems if other.explained_by == problem.key]:
         yield ()

@@ -81,7 +81,7 @@ class BrokerView:
     controller: int | None
     has_topic: bool
     """Whether the topic that was named is known to exist."""
-    _hides_topic: bool = field(default=False, kw_only=True)
+    hides_topic: bool = field(default=False, kw_only=True)
     """Whether the principal may not describe that topic."""
 
 
@@ -101,7 +101,7 @@ async def fetch_view(connection: Connection, topic: str | None) -> BrokerView:
         tuple(ids),
         response.controller_id if response.controller_id >= 0 else None,
         has_topic=any(entry.error_code == 0 for entry in response.topics),
-        _hides_topic=any(entry.error_code == _TOPIC_AUTHORIZATION_FAILED for entry in response.topics),
+        hides_topic=any(entry.error_code == _TOPIC_AUTHORIZATION_FAILED for entry in response.topics),
     )
 
 

@@ -98,14 +98,14 @@ class BlockingGuard:
         self._lost: dict[int, Permit] = {}
         """The last request of each API that ended without a response."""
         self._is_closed = False
-        self._policy = BlockingPolicy()
-        self._pending_reads: list[Permit] = []
+        self.policy = BlockingPolicy()
+        self.pending_reads: list[Permit] = []
         """The unanswered reads of this process. A change does not count, because another broker must confirm it."""
 
-    def _join(self, other: BlockingGuard) -> None:
+    def join(self, other: BlockingGuard) -> None:
         """Follow the rules of a sibling pool's guard."""
         self.read_registrations = other.read_registrations
-        self._policy, self._pending_reads = other._policy, other._pending_reads
+        self.policy, self.pending_reads = other.policy, other.pending_reads
 
     async def admit(
         self, connection: Connection, request: RawRequest, deadline: float, *, has_alternatives: bool
@@ -129,16 +129,16 @@ class BlockingGuard:
         """Send the request in a task that outlives its caller, because a late response frees the slot."""
         task = asyncio.create_task(_exchange(permit, connection, request))
         self._pending[task] = permit, connection
-        if request.api_key in _READS and not self._policy.is_overridden:
-            self._pending_reads.append(permit)
+        if request.api_key in _READS and not self.policy.is_overridden:
+            self.pending_reads.append(permit)
         task.add_done_callback(partial(self._release, request.api_key))
         return task
 
     def _release(self, api_key: int, task: asyncio.Task[bytes]) -> None:
         """Unlock the slot of a finished request, and remember its permit if no response arrived."""
         permit, _ = self._pending.pop(task)
-        if permit in self._pending_reads:
-            self._pending_reads.remove(permit)
+        if permit in self.pending_reads:
+            self.pending_reads.remove(permit)
         permit.slot.lock.release()
         if task.cancelled() or task.exception() is not None:
             self._lost[api_key] = permit
@@ -215,7 +215,7 @@ class _Admission:
         if view.has_topic:
             return None
         # Most users may not describe the internal topics, which nearly always exist.
-        if not view._hides_topic:
+        if not view.hides_topic:
             self._check_policy()
         if view.broker is None and has_alternatives:
             raise self._withheld_error("the broker at this address is unknown", is_temporary=True)
@@ -234,7 +234,7 @@ class _Admission:
             queue.release()
 
     def _check_policy(self) -> None:
-        policy = self._guard._policy
+        policy = self._guard.policy
         # Producing is the one change that usually works without a quorum: the broker has spare producer IDs.
         if not (policy.allows() or (policy.is_exempt and self._starts_producer)):
             raise policy.denial(self._api)
@@ -244,7 +244,7 @@ class _Admission:
 
         A read on a broker that has since been dropped does not count, because dropping a broker needs ZooKeeper.
         """
-        own = (permit.slot.broker for permit in self._guard._pending_reads if self._topic is None)
+        own = (permit.slot.broker for permit in self._guard.pending_reads if self._topic is None)
         return tuple(
             dict.fromkeys((*_conflicting_slots(view), *(each for each in own if each in view.brokers)))
         )

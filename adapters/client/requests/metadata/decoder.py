@@ -277,10 +277,10 @@ class _ResponseDiff:
 
     def _merge_topic_errors(self, removed: list[bytes]) -> dict[bytes, TopicErrors]:
         """Return this response's topic errors together with the cached errors of unchanged topics."""
-        troubles = dict(self._old.errors)
-        for name in (*self._changed, *removed) if troubles else ():
-            troubles.pop(name, None)
-        return troubles | self._reader.troubles
+        errors = dict(self._old.errors)
+        for name in (*self._changed, *removed) if errors else ():
+            errors.pop(name, None)
+        return errors | self._reader.topic_errors
 
 
 def _invalidate_topics(cache: _TopicCache, invalidated: set[bytes]) -> Steps[None]:
@@ -329,10 +329,10 @@ def _decode_named(raw: RawMetadata, regions: ReplicaArrayCache) -> Steps[NamedMe
             yield from reader.flush()
     yield from reader.flush()
     header = read_trailer(wire, layout, header)
-    _check_broker_started(header, has_topics=bool(reader.states or not reader.troubles))
+    _check_broker_started(header, has_topics=bool(reader.states or not reader.topic_errors))
     decoded = {name: decode_authorized_operations(bits) for name, bits in reader.operations.items()}
     operations = {name: allowed for name, allowed in decoded.items() if allowed is not None}
-    return NamedMetadata(header, reader.states, *_summarize_errors(reader.troubles), operations)
+    return NamedMetadata(header, reader.states, *_summarize_errors(reader.topic_errors), operations)
 
 
 def _summarize_errors(problems: Mapping[bytes, TopicErrors]) -> tuple[dict[str, int], dict[int, int]]:

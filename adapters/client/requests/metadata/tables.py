@@ -149,14 +149,14 @@ class PartitionColumns:
         """
         start, end = WIDTH * first, WIDTH * (first + partitions)
         expected, indexes, *parts = [column[start:end] for column in self._columns]
-        standing = None
+        current_table = None
         if expected == parts[0]:
-            standing = HealthHint.WELL
+            current_table = HealthHint.WELL
         elif _UNDER_REPLICATED_BYTES in expected or _MINUS_ONE in parts[0]:
-            standing = HealthHint.SHORT
+            current_table = HealthHint.SHORT
         if indexes == ascending(partitions):
-            return b"".join(parts), standing
-        return sorted_table(indexes, [int32_array(part) for part in parts]), standing
+            return b"".join(parts), current_table
+        return sorted_table(indexes, [int32_array(part) for part in parts]), current_table
 
 
 def _replica_set_columns(block: bytes, shape: PartitionsShape) -> list[bytes] | None:

@@ -66,7 +66,7 @@ class _Batch:
 class TopicReader:
     """A decoder for the topic entries of one Metadata response.
 
-    It fills `states`, `troubles` (the errors) and `operations`. Topics whose partitions all have the same
+    It fills `states`, `topic_errors` (the errors) and `operations`. Topics whose partitions all have the same
     length wait for `flush`, which converts many of them to columns at once.
     """
 
@@ -82,7 +82,7 @@ class TopicReader:
         self._batches: dict[PartitionsShape, _Batch] = {}
         self._waiting = 0
         self.states: Final[list[TopicState]] = []
-        self.troubles: Final[dict[bytes, TopicErrors]] = {}
+        self.topic_errors: Final[dict[bytes, TopicErrors]] = {}
         self.operations: Final[dict[str, int]] = {}
 
     @property
@@ -136,10 +136,10 @@ class TopicReader:
         """Incrementally read a topic one partition at a time, and return its end position."""
         mixed: MixedPartitions = yield from read_mixed_partitions(self._data, head, self._layout, self._pace)
         if head.error:
-            self.troubles[head.name] = TopicErrors(head.error, {})
+            self.topic_errors[head.name] = TopicErrors(head.error, {})
         else:
             if mixed.errors:
-                self.troubles[head.name] = TopicErrors(0, mixed.errors)
+                self.topic_errors[head.name] = TopicErrors(0, mixed.errors)
             self._add_state(head, mixed.table(self._regions))
         return self._read_end(head, mixed.end)
 

@@ -38,7 +38,7 @@ async def request_offsets(
         wire.API_KEY, version, body, is_flexible=wire.offsets_format(version).is_flexible
     )
     denials.record(dict.fromkeys(await _denied_names(version, data), error_for_code(_DENIED)))
-    return wire.offsets_format(version)._with_errors(data, denied, _DENIED) if denied else data
+    return wire.offsets_format(version).with_errors(data, denied, _DENIED) if denied else data
 
 
 async def _denied_names(version: int, data: bytes) -> list[str]:

@@ -77,7 +77,7 @@ class OffsetsFormat:
         """The size in bytes of an entry without tagged fields."""
         return 22 + 4 * self.has_epoch + self.is_flexible
 
-    def _with_errors(self, response: bytes, entries: Sequence[OffsetsEntry], code: int) -> bytes:
+    def with_errors(self, response: bytes, entries: Sequence[OffsetsEntry], code: int) -> bytes:
         """Return a response with these entries added, as a broker encodes them if they fail with the code."""
         reader = WireReader(response, is_flexible=self.is_flexible)
         reader.position = start = 4 * self.has_throttle

@@ -77,7 +77,7 @@ async def test_only_a_known_override_shields_a_topic_from_the_default(
 ) -> None:
     put(0, (0,))
     monkeypatch.setattr(type(admin.client), "configs_of_topics", AsyncMock(return_value={"a": configs}))
-    monkeypatch.setattr(type(admin.client), "_topic_names", listing := AsyncMock(return_value=["a"]))
+    monkeypatch.setattr(type(admin.client), "topic_names", listing := AsyncMock(return_value=["a"]))
     assert bool(await rejected_write_warnings(admin, ALL, 2)) is rejects
     listing.assert_called_once_with(
         only_degraded=True

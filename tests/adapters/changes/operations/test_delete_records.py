@@ -185,7 +185,7 @@ async def test_unconfirmed_leader_proves_a_deletion_only_if_it_is_the_only_repli
 ) -> None:
     stage.set_partitions(partition(0, replicas, leader=1))
     stage.admin.topics["orders"] = replace(
-        stage.admin.topics["orders"], _doubt=Doubt(Verdict.UNCONFIRMED, "alone")
+        stage.admin.topics["orders"], doubt=Doubt(Verdict.UNCONFIRMED, "alone")
     )
     stage.admin.link.breaks = {ApiKey.DELETE_RECORDS}
     with nullcontext() if is_done else pytest.raises(UnknownOutcomeError):

@@ -41,7 +41,7 @@ async def test_restore_outcome_does_not_repeat_a_retention_warning_from_the_plan
     change = replace(
         change, target=RestoreTarget(None, known_conflicts=frozenset([finding.remedy] * was_planned))
     )
-    state.topic._doubt = None
+    state.topic.doubt = None
     context = Mock(timeout_s=5, admin=Mock(topic=AsyncMock(return_value=state.topic)))
     evidence = await restore_steps.RestoreRun(context, Mock(), change).run()
     assert evidence.notes == (() if was_planned else (finding.text,))
@@ -58,7 +58,7 @@ TARGET = TopicDescription("orders", b"old", False, ())
         pytest.param([0, 1, 2], TARGET, OffsetRange(3, 3), 3, 1, id="retention"),
         pytest.param([0, None, 2], TARGET, OffsetRange(0, 3), 3, 1, id="retry-without-offset"),
         pytest.param([0, 1, 2], NoResponseError("timed out"), None, 3, 1, id="unknown"),
-        pytest.param([0, 1, 2], replace(TARGET, _doubt=Mock()), OffsetRange(0, 2), 3, 1, id="stale-leader"),
+        pytest.param([0, 1, 2], replace(TARGET, doubt=Mock()), OffsetRange(0, 2), 3, 1, id="stale-leader"),
         pytest.param([0, 0, 1], replace(TARGET, id=None), OffsetRange(0, 9), 2, None, id="offsets-go-back"),
         pytest.param([0, 1, 2], replace(TARGET, id=b"new"), OffsetRange(0, 9), 3, None, id="refilled"),
         pytest.param([0, 1, 2], TARGET, OffsetRange(0, 2), 3, None, id="truncated"),

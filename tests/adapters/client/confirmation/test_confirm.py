@@ -89,9 +89,9 @@ def test_description_is_current_through_any_bootstrap_server_while_two_brokers_a
     truth = [(log.leader, log.leader_epoch) for log in cluster.topics.get("t", ())]
     assert [(row.leader, row.leader_epoch) for row in (topic.partitions if topic else ())] == truth
     has_no_witness = set(cluster.brokers) - set(cut) == {port % ALIAS}
-    assert topic is None or (topic._doubt is not None) == has_no_witness
+    assert topic is None or (topic.doubt is not None) == has_no_witness
     assert cluster.pool.known().keys() == set(cluster.brokers) - set(cut)
-    assert {address.port % ALIAS for address in cluster.pool.choice._stale.addresses} <= set(cut)
+    assert {address.port % ALIAS for address in cluster.pool.choice.stale.addresses} <= set(cut)
 
 
 @pytest.mark.parametrize("port", [1, 1 + ALIAS])
@@ -139,10 +139,10 @@ def test_registered_broker_stays_stale_until_it_agrees_on_the_topic_that_exposed
         cluster.frozen[1].topics["other"] = cluster.topics["other"]
         assert await check(cluster) == (None, {1})
         await cluster.client.describe_topic("other")
-        assert cluster.client._is_stale(1)
+        assert cluster.client.is_stale(1)
         cluster.heal()
         await cluster.client.describe_topic("other")
-        assert not cluster.client._is_stale(1)
+        assert not cluster.client.is_stale(1)
 
     run(cluster, work)
 
@@ -259,7 +259,7 @@ def test_stale_alias_is_forgotten_in_the_end(cluster, run):
         cluster.heal()
         await asyncio.sleep(3_600)
         await check(cluster)
-        return cluster.pool.choice._stale.addresses
+        return cluster.pool.choice.stale.addresses
 
     assert run(cluster, work, 1 + ALIAS) == set()
 
@@ -356,7 +356,7 @@ def test_change_outwaits_the_session_of_a_killed_controller_if_other_brokers_are
 
         client = cluster.client
         if typed_s:
-            client._limit_failover(typed_s)
+            client.limit_failover(typed_s)
         try:
             return await client.on_controller(send, 10)
         except ConnectError:

@@ -230,7 +230,7 @@ async def test_healthy_broker_is_not_blamed_if_a_hung_broker_has_used_up_the_tim
     hung, healthy = brokers(2)
     hung.is_hung = True
     async with running(hung, healthy), pool_of(hung.address, healthy.address) as pool:
-        pool.choice._prefer(pool.endpoint(hung.address))
+        pool.choice.prefer(pool.endpoint(hung.address))
         with pytest.raises(ConnectError) as caught:
             await send_request(pool.bootstrap_link(Lane.READ, timeout_s=0.3))
         assert caught.value.address == str(hung.address)

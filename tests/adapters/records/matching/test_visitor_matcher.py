@@ -77,7 +77,7 @@ def visitor(encoding, masks, registry_url, directory):
     parts = {rule.part for rule in MASKS[masks]} if encoding == "protobuf" else ()
     files = tuple(SchemaFile("orders", str(directory / "pay.proto"), part=part) for part in parts)
     return ConnectionConfig(
-        mask_rules=MASKS[masks], schema_registry=registry_url, schema_files=files, _visitor_masks=VisitorMasks
+        mask_rules=MASKS[masks], schema_registry=registry_url, schema_files=files, visitor_masks=VisitorMasks
     )
 
 
@@ -148,7 +148,7 @@ async def test_masked_values_have_no_effect_on_a_visitors_results(encoding, mask
     cards = [b"%d" % rng.randrange(10**7, 10**8) for _ in range(12)]
     others = rng.choices([b"99990000", b"abcdefgh", "é123456".encode()], k=len(cards))
     topics, registry = [topic(each, encoding, masks) for each in (cards, others)], registry_for(target)
-    owner, owner_can_tell = replace(target, _visitor_masks=None), False
+    owner, owner_can_tell = replace(target, visitor_masks=None), False
     for index in rng.choices(range(len(cards)), k=40):
         spec = random_spec(rng, cards[index], topics[0][index].key)
         first, second = [await everything_seen(spec, each, target, registry) for each in topics]
@@ -173,14 +173,14 @@ async def test_visitor_finds_records_by_what_is_not_masked(encoding, registry_ur
 
 
 async def test_visitors_search_does_not_depend_on_the_stored_bytes_of_a_masked_field():
-    target = ConnectionConfig(mask_rules=MASKS["field"], _visitor_masks=VisitorMasks)
+    target = ConnectionConfig(mask_rules=MASKS["field"], visitor_masks=VisitorMasks)
     for card in b"41110000", b"****0000":
         run = await search('"***"', topic([card] * 9, "json", "field"), target=target)
         assert offsets(run) == [*range(9)]
 
 
 async def test_visitor_finds_and_counts_unmasked_fields_of_a_large_value():
-    target = ConnectionConfig(mask_rules=MASKS["field"], _visitor_masks=VisitorMasks)
+    target = ConnectionConfig(mask_rules=MASKS["field"], visitor_masks=VisitorMasks)
     large = record(0, b"c1", b'{"card":"4111","shop":"s1","text":"%s"}' % (b"x" * 1_500_000))
     for text, expected in (".shop=s1", [0]), (".shop!=s1", []), (".card=4111", []):
         assert offsets(await search(text, [large], target=target)) == expected
@@ -191,7 +191,7 @@ async def test_visitor_finds_and_counts_unmasked_fields_of_a_large_value():
 
 @pytest.mark.parametrize("text", ["tombstone", "key=null"])
 async def test_visitors_search_for_nulls_is_conclusive_among_undecodable_records(text):
-    target = ConnectionConfig(mask_rules=MASKS["key"], _visitor_masks=VisitorMasks)
+    target = ConnectionConfig(mask_rules=MASKS["key"], visitor_masks=VisitorMasks)
     run = await search(text, [record(0, b"\xff", b"\xff"), record(1, None, None)], target=target)
     assert (offsets(run), run.has_undecoded) == ([1], False)
 

@@ -133,7 +133,7 @@ def test_records_stay_in_order_behind_a_leader_in_another_region(cluster, run, m
     async def dial_far(found, progress):
         if found[0][1][1] == 3:
             await asyncio.sleep(0.15)
-            progress._connect_s = 0.15
+            progress.connect_s = 0.15
         return await dial(found, progress)
 
     monkeypatch.setattr(cluster, "_dial", dial_far)
@@ -149,7 +149,7 @@ def test_leader_that_is_only_distant_has_a_known_start(cluster, run, monkeypatch
     async def dial_far(found, progress):
         if found[0][1][1] == 3:
             await asyncio.sleep(0.4)
-            progress._connect_s = 0.4
+            progress.connect_s = 0.4
         return await dial(found, progress)
 
     async def scenario():
@@ -195,4 +195,4 @@ def test_doubt_about_the_metadata_says_that_the_other_brokers_were_late(cluster,
 
     view = run(scenario())
     assert offsets(view) == [[0, 1, 2]] * 3
-    assert view._doubt.reason.endswith("in time")
+    assert view.doubt.reason.endswith("in time")

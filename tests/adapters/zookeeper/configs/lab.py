@@ -46,7 +46,7 @@ class Lab:
     @asynccontextmanager
     async def process(self, role, **options):
         lookup = create_broker_lookup(ConnectionConfig((self.cluster.addresses[1],), **options))
-        lookup.pool.guard._policy.role = role
+        lookup.pool.guard.policy.role = role
         try:
             yield lookup
         finally:

@@ -20,7 +20,7 @@ async def test_lost_quorum_only_pauses_a_reassignment_and_stops_refusing_writes_
     inject("no quorum", lab, monkeypatch)
     async with lab.process(Role.COMMAND) as lookup:
         admin = SimpleNamespace(client=KafkaClient(lookup.pool, timeout_s=PROCESS_PATIENCE_S))
-        policy = lookup.pool.guard._policy
+        policy = lookup.pool.guard.policy
 
         async def read():
             with pytest.raises(DeniedByPolicyError) as raised:
@@ -29,7 +29,7 @@ async def test_lost_quorum_only_pauses_a_reassignment_and_stops_refusing_writes_
 
         with sending_as(Purpose.ESSENTIAL):
             assert (_is_permanent(await read()), policy.allows()) == (False, False)
-            lookup.pool._config_reader().discovered._attempted_at -= 60
+            lookup.pool.config_reader().discovered._attempted_at -= 60
             assert policy.allows()
             await read()  # It dials again, so the outage still protects the brokers.
     assert lab.blocking_requests == 0

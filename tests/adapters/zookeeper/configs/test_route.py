@@ -252,7 +252,7 @@ async def lose_ensemble(lab, lookup, monkeypatch):
 
     assert await min_isr(lookup) == FROM_ZNODES
     monkeypatch.setattr(srvr_module, "dial", refuse_old_port)
-    discovered = lookup.pool._config_reader().discovered
+    discovered = lookup.pool.config_reader().discovered
     await discovered.discard(discovered._session)
     assert await min_isr(lookup) == WITHHELD
 
@@ -267,7 +267,7 @@ async def test_running_watch_follows_an_ensemble_that_has_moved(lab, change, exp
             lab.configs["zookeeper.connect"] = str(new.ensemble)
         monkeypatch.setattr(reader, "_REDISCOVERY_S", 0)
         assert await min_isr(watch) == expected
-        assert not watch.pool._config_reader().suspects_outage
+        assert not watch.pool.config_reader().suspects_outage
     assert lab.blocking_requests == (expected == FROM_BROKER)
 
 
@@ -278,7 +278,7 @@ async def test_address_that_does_not_respond_does_not_end_an_outage(lab, address
         lab.configs["zookeeper.connect"] = address.format(port=lab.zookeeper.ensemble.addresses[0].port)
         monkeypatch.setattr(reader, "_REDISCOVERY_S", 0)
         assert await min_isr(watch) == WITHHELD
-        assert watch.pool._config_reader().suspects_outage
+        assert watch.pool.config_reader().suspects_outage
         lab.configs["zookeeper.connect"] = str(new.ensemble)
         assert await min_isr(watch) == FROM_ZNODES
     assert lab.blocking_requests == 0

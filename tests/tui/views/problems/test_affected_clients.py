@@ -90,7 +90,7 @@ def test_hung_broker_affects_more_than_the_clients_of_its_offline_topics() -> No
     problem = Problem(ProblemKind.BROKER_MISSING, ProblemSubject(broker=2), Severity.RED)
     damage = run_steps_sync(ImpactScanner(2).find(topics))
 
-    (result,) = map(plain, affected_client_lines(problem, damage, KnownClients(), _is_hung=True))
+    (result,) = map(plain, affected_client_lines(problem, damage, KnownClients(), is_hung=True))
 
     assert "producers to scratch" in result
     assert "waiting for broker 2" in result

@@ -196,7 +196,7 @@ async def test_init_producer_id_is_not_sent_to_a_pre_3_6_broker_during_a_zookeep
 async def test_lost_quorum_stops_the_requests_of_a_change_unless_they_start_a_producer() -> None:
     async with stub_cluster() as cluster, pool_for(cluster) as pool:
         cluster.is_before_3_6 = cluster.has_internal_topics = True
-        pool.guard._policy.has_no_quorum = lambda: True
+        pool.guard.policy.has_no_quorum = lambda: True
         with sending_as(Purpose.ESSENTIAL):
             with pytest.raises(DeniedByPolicyError):
                 await describe(link_to(pool))
@@ -465,7 +465,7 @@ async def test_blocking_request_is_sent_only_where_the_policy_or_its_override_al
 ):
     monkeypatch.setattr(policy_module, "has_persistent_state", lambda: is_persistent)
     async with stub_cluster() as cluster, pool_for(cluster) as pool:
-        policy = pool.guard._policy
+        policy = pool.guard.policy
         for reach in Reach:
             for is_overridden in (False, True):
                 policy.role, policy.reach, policy.is_overridden = role, lambda r=reach: r, is_overridden
