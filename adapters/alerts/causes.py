@@ -253,7 +253,7 @@ def partly_blind_sightings(state: ClusterState) -> Iterator[Sighting]:
                 state.problems.of(ProblemKind.CLUSTER_UNREACHABLE, *_EXPLAINS_GAP.get(part, ()))
             )
             key = f"{BLIND}:{part}"
-            is_outage = part == "zookeeper" and state.snapshot._discovered_outage is not None
+            is_outage = part == "zookeeper" and state.snapshot.discovered_outage is not None
             annotations = {
                 "summary": "ZooKeeper seems down"
                 if is_outage

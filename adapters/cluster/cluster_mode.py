@@ -52,7 +52,7 @@ class ClusterModeTracker:
             migration=self._migration,
         )
 
-    def _forget_zookeeper(self) -> None:
+    def forget_zookeeper(self) -> None:
         self._modes.pop(SourceName.ZOOKEEPER, None)
         self._migration = None
 

@@ -59,6 +59,6 @@ def _may_have_hung_broker(snapshot: ClusterSnapshot) -> bool:
 def _write_age_s(snapshot: ClusterSnapshot, now: float) -> float | None:
     """Return the time since the controller last wrote to ZooKeeper, or None if that is unknown."""
     written_at = None if snapshot.migration is None else snapshot.migration.copied_at
-    if written_at is None or snapshot._zookeeper_fault is not None or written_at > now + MAX_WRITE_AGE_S:
+    if written_at is None or snapshot.zookeeper_fault is not None or written_at > now + MAX_WRITE_AGE_S:
         return None
     return now - written_at

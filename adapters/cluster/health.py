@@ -118,14 +118,14 @@ def classify_partition(partition: Partition, min_isr: int | None, is_strict: boo
     return _classify_by_isr(len(partition.isr), len(partition.replicas), min_isr, is_strict)
 
 
-def _effective_min_isr(min_isr: int, replicas: int, is_strict: bool) -> int:
+def effective_min_isr(min_isr: int, replicas: int, is_strict: bool) -> int:
     """Return the ISR size that acks=all writes need (see `min_isr.py`)."""
     return min_isr if is_strict else min(min_isr, replicas)
 
 
 def _classify_by_isr(in_sync: int, replicas: int, min_isr: int | None, is_strict: bool) -> PartitionClass:
     """Return the health class of a partition that has a leader, from its ISR size and replica count."""
-    effective = None if min_isr is None else _effective_min_isr(min_isr, replicas, is_strict)
+    effective = None if min_isr is None else effective_min_isr(min_isr, replicas, is_strict)
     if effective is not None and in_sync < effective:
         return PartitionClass.UNDER_MIN_ISR
     if in_sync >= replicas:
@@ -159,7 +159,7 @@ _health_cache: Callable[[int | None, bool], _PackedHealthCache] = lru_cache(maxs
 """Returns the cache for a min.insync.replicas value and strictness."""
 
 
-def _is_isr_short(replicas_number: int, isr_number: int) -> bool:
+def is_isr_short(replicas_number: int, isr_number: int) -> bool:
     return len(lookup_replicas(isr_number)) < len(lookup_replicas(replicas_number))
 
 
@@ -170,7 +170,7 @@ def _packed_partition_health(
     if leader < NO_LEADER:
         return _pack_health(PartitionHealth(not_loaded=1))
     replicas, isr = lookup_replicas(replicas_number), lookup_replicas(isr_number)
-    is_under_replicated = _is_isr_short(replicas_number, isr_number)
+    is_under_replicated = is_isr_short(replicas_number, isr_number)
     partition_class = PartitionClass.OFFLINE
     if leader != NO_LEADER:
         partition_class = _classify_by_isr(len(isr), len(replicas), min_isr, is_strict)
@@ -295,11 +295,11 @@ def adjust_health(
 
 def _packed_sum(parts: Iterable[PartitionHealth]) -> int:
     """Return the sum of the health counts as a packed integer."""
-    troubled = [part for part in parts if part is not ALL_HEALTHY]
-    by_identity = {id(part): part for part in troubled}
+    unhealthy = [part for part in parts if part is not ALL_HEALTHY]
+    by_identity = {id(part): part for part in unhealthy}
     return sum(
         _pack_health(by_identity[key]) * occurrences
-        for key, occurrences in Counter(map(id, troubled)).items()
+        for key, occurrences in Counter(map(id, unhealthy)).items()
     )
 
 

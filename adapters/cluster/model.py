@@ -95,7 +95,7 @@ class Controller:
     endpoint: str | None = None
     """The controller's host:port, if known."""
     since: float | None = None
-    _may_be_earlier: bool = field(default=False, compare=False)
+    may_be_earlier: bool = field(default=False, compare=False)
     """Whether `since` is only when ktui could see the cluster again."""
 
 
@@ -206,7 +206,7 @@ REASSIGNMENTS: Final = "reassignments"
 """The `what` of the failure reported when reassignments cannot be listed."""
 VERSIONS: Final = "broker versions"
 """The `what` of the failure reported when a broker does not respond to ktui, whatever other nodes report about it."""
-_CUT_OFF: Final = "current metadata"
+CUT_OFF_FAULT: Final = "current metadata"
 """The `what` of the failure reported when a broker responds with stale metadata. Its `where` is the broker."""
 HUNG: Final = "hung broker"
 """The `what` of the warning that a broker accepts connections but does not respond. Its `where` is the broker."""
@@ -218,15 +218,15 @@ MISSING_LISTENER: Final = "missing listener"
 """The `what` of the warning that a running broker may lack ktui's listener. It is urgent if that is proven."""
 LEFT_ZOOKEEPER: Final = ("authority", "zookeeper")
 """The `what` and `where` with which ZooKeeper reports that the brokers have left it. No snapshot contains it."""
-_ZOOKEEPER_ROUTE: Final = "route to ZooKeeper"
+ZOOKEEPER_ROUTE: Final = "route to ZooKeeper"
 """The `what` of the failure that accompanies `NO_ZOOKEEPER` if nothing else suggests an outage."""
-_ROUTE_UNCHECKED: Final = "ZooKeeper is either down or unreachable from this machine"
+ROUTE_UNCHECKED: Final = "ZooKeeper is either down or unreachable from this machine"
 """The `reason` of that failure, which is then urgent, unless a broker has shown that ZooKeeper works."""
 DISCOVERED_ZOOKEEPER: Final = "ZooKeeper"
 """The `what` of the failure reported when a console without `-z` has lost the ensemble that it discovered."""
-_ZOOKEEPER_SERVER: Final = "ZooKeeper server"
+ZOOKEEPER_SERVER: Final = "ZooKeeper server"
 """The `what` of the failure reported when a voter of a working ensemble does not serve. Its `where` is the address."""
-_SHARED_ADDRESS: Final = "shared address"
+SHARED_ADDRESS: Final = "shared address"
 """The `what` of the warning that several brokers advertise one address. Its `where` is that address."""
 WRONG_ADDRESS: Final = "wrong address"
 """The `what` of the warning that a broker's address leads to another broker. Its `where` is the first broker."""
@@ -236,12 +236,12 @@ INTERNAL_TOPIC: Final = "internal topic"
 """The `what` of the failure reported when a missing internal topic cannot be created. Its `where` is the topic."""
 CERTIFICATE: Final = "certificate"
 """The `what` of the warning that a certificate expires soon."""
-_LISTED_AS_PROBLEMS: Final = (
+LISTED_AS_PROBLEMS: Final = (
     INTERNAL_TOPIC,
     THROTTLE,
-    _ZOOKEEPER_ROUTE,
-    _ZOOKEEPER_SERVER,
-    _SHARED_ADDRESS,
+    ZOOKEEPER_ROUTE,
+    ZOOKEEPER_SERVER,
+    SHARED_ADDRESS,
     WRONG_ADDRESS,
     HUNG,
     NEVER_REACHED,
@@ -412,10 +412,10 @@ class ClusterSnapshot:
     @property
     def is_controller_unsupported(self) -> bool:
         """Return whether the controller is unknown because this is a compatible server that never reports one."""
-        return self.is_compatible_server and self._controller_failure.is_unsupported
+        return self.is_compatible_server and self.controller_failure.is_unsupported
 
     @property
-    def _controller_failure(self) -> ReadFailure:
+    def controller_failure(self) -> ReadFailure:
         """Return why the controller is unknown. The reason is empty if the controller is known."""
         reason = self.controller_reason or ""
         return ReadFailure("controller", "cluster", reason, self.taken_at, kind=self.controller_failure_kind)
@@ -444,7 +444,7 @@ class ClusterSnapshot:
         return next((fault for fault in found if fault.is_authentication), None)
 
     @property
-    def _has_bootstrap_failed(self) -> bool:
+    def has_bootstrap_failed(self) -> bool:
         """Return whether ZooKeeper lists live brokers, but ktui has never got past the bootstrap servers."""
         return (
             self.sources == ("zookeeper",)
@@ -456,47 +456,47 @@ class ClusterSnapshot:
     def is_metadata_frozen(self) -> bool:
         """Return whether there is no controller or no ZooKeeper, so that no leader or ISR can change."""
         return self.has_no_controller or (
-            self._zookeeper_fault is not None and not self._only_ktui_lacks_zookeeper
+            self.zookeeper_fault is not None and not self.only_ktui_lacks_zookeeper
         )
 
     @property
-    def _has_timed_out(self) -> bool:
+    def has_timed_out(self) -> bool:
         """Return whether the snapshot is partial for another reason than configs that ktui chose not to request."""
         kinds = {fault.kind for fault in self.faults}
         return self.is_partial and (FailureKind.TIMEOUT in kinds or FailureKind.WITHHELD not in kinds)
 
     @property
-    def _lacks_strict_min_isr(self) -> bool:
+    def lacks_strict_min_isr(self) -> bool:
         """Return whether min ISR is unread on a Kafka release where even a full ISR can be below it."""
         is_unread = any(fault.what == MIN_ISR and not fault.is_unsupported for fault in self.faults)
         return is_unread and min_isr_strictness(broker.version for broker in self.brokers) is True
 
     @property
-    def _configs_read_at(self) -> float | None:
+    def configs_read_at(self) -> float | None:
         """Return when the oldest topic configs were read, or None if they are kept up to date."""
         return next((fault.since for fault in self.faults if fault.kind is FailureKind.NOT_REFRESHED), None)
 
     @property
-    def _discovered_outage(self) -> ReadFailure | None:
+    def discovered_outage(self) -> ReadFailure | None:
         """Return the failure if an ensemble that was not given with `-z` seems to be down."""
         wanted = DISCOVERED_ZOOKEEPER, FailureKind.ZOOKEEPER_SUSPECTED
         return next((fault for fault in self.faults if (fault.what, fault.kind) == wanted), None)
 
     @property
-    def _zookeeper_fault(self) -> ReadFailure | None:
+    def zookeeper_fault(self) -> ReadFailure | None:
         """Return the failure if the cluster needs ZooKeeper, and ktui cannot reach it."""
         found = (fault for fault in self.faults if (fault.what, fault.where) == NO_ZOOKEEPER and fault.blocks)
         return None if self.mode is Mode.KRAFT else next(found, None)
 
     @property
-    def _only_ktui_lacks_zookeeper(self) -> bool:
+    def only_ktui_lacks_zookeeper(self) -> bool:
         """Return whether only ktui is known to be cut off from ZooKeeper."""
-        return any(fault.what == _ZOOKEEPER_ROUTE for fault in self.faults)
+        return any(fault.what == ZOOKEEPER_ROUTE for fault in self.faults)
 
     @property
-    def _may_brokers_lack_zookeeper(self) -> bool:
+    def may_brokers_lack_zookeeper(self) -> bool:
         """Return whether ktui is cut off from ZooKeeper, and no broker has confirmed that it works."""
-        return any(fault.what == _ZOOKEEPER_ROUTE and fault.is_urgent for fault in self.faults)
+        return any(fault.what == ZOOKEEPER_ROUTE and fault.is_urgent for fault in self.faults)
 
     @property
     def listener_fault(self) -> ReadFailure | None:

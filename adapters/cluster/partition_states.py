@@ -11,14 +11,14 @@ from dataclasses import replace
 from enum import StrEnum
 from typing import NamedTuple
 
-from ktui._adapters.cluster.health import PartitionClass, PartitionHealth, _is_isr_short
+from ktui._adapters.cluster.health import PartitionClass, PartitionHealth, is_isr_short
 from ktui._adapters.cluster.misreported_brokers import absent_brokers, brokers_without_listener
 from ktui._adapters.cluster.model import REASSIGNMENTS, ClusterSnapshot
 from ktui._adapters.cluster.partitions import NO_LEADER, Column, Partition, column, partitions
 from ktui._adapters.cluster.problems.node_states import NodeCondition, brokers_in
 from ktui._adapters.cluster.problems.replica_deficits import UNWRITABLE_CLASSES
 from ktui._adapters.cluster.problems.stalls import Stalls, count_stalled
-from ktui._adapters.cluster.topics import Topic, _table_to_classify
+from ktui._adapters.cluster.topics import Topic, table_to_classify
 
 
 class State(StrEnum):
@@ -76,7 +76,7 @@ def certain_first(stalls: Stalls | None) -> tuple[Stalls, ...]:
     """Return the stalls, followed by those that unreachable brokers may be causing."""
     if stalls is None:
         return ()
-    return (stalls,) if stalls._possible is None else (stalls, stalls._possible)
+    return (stalls,) if stalls.possible is None else (stalls, stalls.possible)
 
 
 def are_all_ok(snapshot: ClusterSnapshot) -> bool:
@@ -116,13 +116,13 @@ def lasting_stalls(snapshot: ClusterSnapshot) -> Stalls | None:
 
 def stalled_partitions(topic: Topic, stalls: Stalls | None) -> list[int]:
     """Return the indexes of the topic's stalled partitions, in order."""
-    return stalls._indexes_in(topic.name) if stalls else []
+    return stalls.indexes_in(topic.name) if stalls else []
 
 
 def offline_partitions(topic: Topic) -> list[int]:
     """Return the indexes of the topic's offline partitions, in order."""
-    troubles = topic.unhealthy_partitions() if topic.health.offline else ()
-    return [index for index, which in troubles if which is PartitionClass.OFFLINE]
+    unhealthy = topic.unhealthy_partitions() if topic.health.offline else ()
+    return [index for index, which in unhealthy if which is PartitionClass.OFFLINE]
 
 
 def has_problem(topic: Topic, stalls: Stalls | None) -> bool:
@@ -168,8 +168,8 @@ def under_replicated_flags(topic: Topic) -> list[int]:
     """Return `is_under_replicated` as 1 or 0 for each of the topic's partitions, without unpacking them."""
     if not topic.health.under_replicated:
         return [0] * topic.partition_count
-    table = _table_to_classify(topic)
-    return list(map(int, map(_is_isr_short, column(table, Column.REPLICAS), column(table, Column.ISR))))
+    table = table_to_classify(topic)
+    return list(map(int, map(is_isr_short, column(table, Column.REPLICAS), column(table, Column.ISR))))
 
 
 class Unjudged(NamedTuple):
@@ -188,7 +188,7 @@ def unjudged_partitions(snapshot: ClusterSnapshot) -> Unjudged:
     unreachable = brokers_in(snapshot, NodeCondition.UNREACHABLE)
     if snapshot.is_metadata_frozen:
         stalls = Stalls.from_snapshot(snapshot)
-        count = (stalls._possible or stalls).total() - count_stalled(snapshot) if stalls else 0
+        count = (stalls.possible or stalls).total() - count_stalled(snapshot) if stalls else 0
         return Unjudged(count, tuple(sorted(unreachable)))
     out = unreachable | brokers_in(snapshot, NodeCondition.NOT_RESPONDING)
     led = {

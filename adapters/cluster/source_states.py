@@ -50,14 +50,14 @@ class SourceStateStore:
             kind=event.kind,
         )
 
-    def _in_use(self, sources: Iterable[SourceName]) -> list[SourceName]:
+    def in_use(self, sources: Iterable[SourceName]) -> list[SourceName]:
         """Return the sources without a ZooKeeper that the brokers have left. A rollback brings it back."""
         has_left = (SourceName.ZOOKEEPER, *LEFT_ZOOKEEPER) in self.faults
         return [source for source in sources if not (has_left and source is SourceName.ZOOKEEPER)]
 
-    def _current_faults(self) -> tuple[ReadFailure, ...]:
+    def current_faults(self) -> tuple[ReadFailure, ...]:
         """Return the sorted failures of the sources that are in use."""
-        in_use = self._in_use(SOURCE_PRIORITY)
+        in_use = self.in_use(SOURCE_PRIORITY)
         faults = (fault for (source, _, _), fault in self.faults.items() if source in in_use)
         return tuple(sorted(faults, key=lambda fault: (fault.what, fault.where)))
 
@@ -76,7 +76,7 @@ class SourceStateStore:
     @property
     def loaded(self) -> list[SourceName]:
         """Return the sources that have reported every topic."""
-        return self._in_use(source for source, view in self.views.items() if view.is_complete)
+        return self.in_use(source for source, view in self.views.items() if view.is_complete)
 
     def topics_owner(self, holders: Iterable[SourceName]) -> SourceName | None:
         """Return the source among `holders` whose topics should be shown, or None if there is none."""
@@ -107,7 +107,7 @@ class SourceStateStore:
         self, holders: Iterable[SourceName], what: str, order: tuple[SourceName, ...]
     ) -> SourceName | None:
         """Return the first of `holders` in `order` that is not stale, or the first one if all are stale."""
-        available = self._in_use(holders)
+        available = self.in_use(holders)
         candidates = [source for source in order if source in available]
         fresh = [source for source in candidates if not self.is_stale(source, what)]
         return next(iter(fresh or candidates), None)

@@ -28,7 +28,7 @@ from ktui._adapters.cluster.partitions import (
     with_partitions,
 )
 from ktui._adapters.cluster.reassigning import AddingReplicas
-from ktui._adapters.cluster.topics import UNKNOWN_SETTINGS, Topic, TopicMap, TopicSettings, _table_to_count
+from ktui._adapters.cluster.topics import UNKNOWN_SETTINGS, Topic, TopicMap, TopicSettings, table_to_count
 from ktui._adapters.common.ui_priority import ScreenPriority
 from ktui._frozen import mutable
 
@@ -297,7 +297,7 @@ def _table_change(pair: TopicDiff) -> tuple[bytes, bytes, bytes | None]:
     old, new, rows = pair
     if (old is not None and old.is_deleting) or (new is not None and new.is_deleting):
         rows = None
-    return b"" if old is None else _table_to_count(old), b"" if new is None else _table_to_count(new), rows
+    return b"" if old is None else table_to_count(old), b"" if new is None else table_to_count(new), rows
 
 
 def without_older_epochs(held: bytes, fresh: bytes) -> bytes:

@@ -101,21 +101,21 @@ class Topic:
     """Whether the topic is marked for deletion but still exists (ZooKeeper mode)."""
     adding: AddingReplicas = ()
     """The replicas that the `moving` partitions are adding. Older recordings lack them."""
-    _health: PartitionHealth | None = field(init=False, default=None)
+    cached_health: PartitionHealth | None = field(init=False, default=None)
 
     @property
     def health(self) -> PartitionHealth:
         """Return the partition health counts, computing them on first use. `precompute_health` is faster for many
         topics.
         """
-        health = self._health
+        health = self.cached_health
         if health is None:
             # A topic being deleted loses its leaders on purpose. Kafka's own metrics exclude it too.
             health, settings = ALL_HEALTHY, self.settings
             if not self.is_deleting:
-                table = _table_to_classify(self)
+                table = table_to_classify(self)
                 health = compute_health(table, settings.min_isr, len(self.moving), settings.is_strict)
-            object.__setattr__(self, "_health", health)
+            object.__setattr__(self, "cached_health", health)
         return health
 
     @property
@@ -131,13 +131,13 @@ class Topic:
 
     def unhealthy_partitions(self) -> Iterator[tuple[int, PartitionClass]]:
         """Yield the index and class of each loaded partition that is not OK."""
-        table = b"" if self.is_deleting else _table_to_classify(self)
+        table = b"" if self.is_deleting else table_to_classify(self)
         return unhealthy_partitions(table, self.settings.min_isr, self.settings.is_strict)
 
     def mark_healthy(self) -> Topic:
         """Record that every partition is fully in sync and has its preferred leader, and return this topic."""
         if not (self.moving or self.settings.is_strict):
-            object.__setattr__(self, "_health", ALL_HEALTHY)
+            object.__setattr__(self, "cached_health", ALL_HEALTHY)
         return self
 
     def with_table(self, table: bytes, health: PartitionHealth | None) -> Topic:
@@ -153,7 +153,7 @@ class Topic:
         previous = self.settings
         if settings == previous:
             return self
-        health = self._health
+        health = self.cached_health
         has_min_isr_changed = (settings.min_isr, settings.is_strict) != (previous.min_isr, previous.is_strict)
         may_matter = (
             settings.is_strict or previous.is_strict or (health is not None and health.under_replicated)
@@ -173,7 +173,7 @@ class Topic:
         set_field(topic, "moving", self.moving)
         set_field(topic, "is_deleting", self.is_deleting)
         set_field(topic, "adding", self.adding)
-        set_field(topic, "_health", health)
+        set_field(topic, "cached_health", health)
         return topic
 
     @property
@@ -217,12 +217,12 @@ def _copying_partitions(topic: Topic) -> frozenset[int]:
     )
 
 
-def _table_to_classify(topic: Topic) -> bytes:
+def table_to_classify(topic: Topic) -> bytes:
     """Return the topic's partition table, in which a healthy reassignment counts as fully in sync."""
     return with_full_isr(topic.table, _copying_partitions(topic)) if topic.moving else topic.table
 
 
-def _table_to_count(topic: Topic) -> bytes:
+def table_to_count(topic: Topic) -> bytes:
     """Return the table for the per-broker counts. Replicas that stopped for a deletion are not out of sync."""
     return with_full_isr(topic.table, range(topic.partition_count)) if topic.is_deleting else topic.table
 
@@ -231,13 +231,13 @@ def precompute_health(topics: Iterable[Topic]) -> None:
     """Compute and cache the health counts of many topics in bulk, skipping those that already have them."""
     pending: dict[tuple[int | None, bool], list[Topic]] = {}
     for topic in topics:
-        if topic._health is None and not (topic.moving or topic.is_deleting):
+        if topic.cached_health is None and not (topic.moving or topic.is_deleting):
             settings = topic.settings
             pending.setdefault((settings.min_isr, settings.is_strict), []).append(topic)
     for (min_isr, is_strict), group in pending.items():
         counts = compute_health_batch([topic.table for topic in group], min_isr, is_strict)
         for topic, health in zip(group, counts, strict=True):
-            object.__setattr__(topic, "_health", health)
+            object.__setattr__(topic, "cached_health", health)
 
 
 _GET_HEALTH: Final = attrgetter("health")
@@ -288,7 +288,7 @@ class TopicChunk:
     def tables(self) -> tuple[Sequence[bytes], bool]:
         """Return all partition tables, and whether every partition is fully in sync and has its preferred leader."""
         if self.deleting:
-            return list(map(_table_to_count, self.topics)), False
+            return list(map(table_to_count, self.topics)), False
         return list(map(_GET_TABLE, self.topics)), self.health is ALL_HEALTHY
 
     def with_topics(self, places: Iterable[tuple[int, Topic]]) -> TopicChunk:
@@ -437,7 +437,7 @@ class TopicMap:
         for position, chunk in enumerate(self.chunks):
             names = touched.get(position)
             chunks.extend((chunk,) if names is None else _rebuild_chunk(chunk, names, replacements))
-        return TopicMap(tuple(chunks))._with_shares(shares)
+        return TopicMap(tuple(chunks)).with_shares(shares)
 
     def swapped(
         self, places: Iterable[tuple[tuple[int, int], Topic]], *, shares: Shares | None = None
@@ -455,14 +455,14 @@ class TopicMap:
         chunks = list(self.chunks)
         for position, topics in by_chunk.items():
             chunks[position] = chunks[position].with_topics(topics)
-        return TopicMap(tuple(chunks))._with_shares(shares)
+        return TopicMap(tuple(chunks)).with_shares(shares)
 
     @staticmethod
     def of_chunks(chunks: Iterable[TopicChunk], shares: Shares | None) -> TopicMap:
         """Build a map from sorted chunks, with their per-broker counts if those are already known."""
-        return TopicMap(tuple(chunks))._with_shares(shares)
+        return TopicMap(tuple(chunks)).with_shares(shares)
 
-    def _with_shares(self, shares: Shares | None) -> TopicMap:
+    def with_shares(self, shares: Shares | None) -> TopicMap:
         """Prefill the cached `shares` if they are given, and return this map."""
         if shares is not None:
             self.__dict__["shares"] = shares

@@ -113,7 +113,7 @@ class ConfigSourcePoller(Poller):
         reader = self._readers.current
         if not self._relies_on_discovery(snapshot) or reader is None or not reader.suspects_outage:
             return snapshot
-        if snapshot._discovered_outage is not None:
+        if snapshot.discovered_outage is not None:
             return snapshot
         reason, kind = self._outage_reason(reader), FailureKind.ZOOKEEPER_SUSPECTED
         fault = ReadFailure(DISCOVERED_ZOOKEEPER, self.where, reason, time.time(), kind=kind)

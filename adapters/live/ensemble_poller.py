@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Final
 
-from ktui._adapters.cluster.model import _ZOOKEEPER_SERVER, Mode
+from ktui._adapters.cluster.model import ZOOKEEPER_SERVER, Mode
 from ktui._adapters.common.addresses import Address
 from ktui._adapters.common.formats import counted
 from ktui._adapters.polling.poller import Poller, PollState
@@ -18,7 +18,7 @@ _DEGRADED_PERIOD_S: Final = 5.0
 class EnsemblePoller(Poller):
     """A poller that reports the voters that do not serve. The fault is urgent if no further voter may fail."""
 
-    what = _ZOOKEEPER_SERVER
+    what = ZOOKEEPER_SERVER
 
     def __init__(self, state: PollState, zookeeper: ZooKeeperSource) -> None:
         super().__init__(state)

@@ -23,7 +23,7 @@ from ktui._adapters.cluster.misreported_brokers import (
     possibly_fenced_brokers,
 )
 from ktui._adapters.cluster.model import (
-    _CUT_OFF,
+    CUT_OFF_FAULT,
     HUNG,
     INTERNAL_TOPIC,
     MIN_ISR,
@@ -150,7 +150,7 @@ class OpenCluster:
         await self._cluster.poll._stale_views.follow(self._confirmation)
         if self._cluster.poll._stale_views.uninformed:
             return await self._poll_again()
-        return self._with_newest_faults(snapshot, {_CUT_OFF, HUNG})
+        return self._with_newest_faults(snapshot, {CUT_OFF_FAULT, HUNG})
 
     def _note_doubts(self) -> None:
         """Hand the running command the doubts about its report. A plan has them among its warnings."""
@@ -158,7 +158,7 @@ class OpenCluster:
             return
         snapshot, view = self._publisher.snapshot(), self._confirmation.view
         topics = sorted(view.topics.keys() & (self.poll_state.scope.topics or ()))
-        has_fault = any(fault.what == _CUT_OFF for fault in snapshot.faults)
+        has_fault = any(fault.what == CUT_OFF_FAULT for fault in snapshot.faults)
         with naming_cluster(cluster_options(self.target)):
             notes.take(self.target, self._confirmation, topics, names_stale=not has_fault)
 
@@ -343,8 +343,10 @@ class OpenCluster:
             with suppress(AdapterError):
                 await poll._stale_views.check()
         await poll.cut_off.poll()
-        known = {fault.where for fault in snapshot.faults if fault.what == _CUT_OFF and self._confirmation}
-        if known.issuperset(poll.state.fault_locations(_CUT_OFF)):
+        known = {
+            fault.where for fault in snapshot.faults if fault.what == CUT_OFF_FAULT and self._confirmation
+        }
+        if known.issuperset(poll.state.fault_locations(CUT_OFF_FAULT)):
             return self._with_newest_faults(snapshot, {HUNG})
         return await self._poll_again()
 

@@ -17,21 +17,21 @@ from ktui._adapters.cluster.model import (
     is_same_except_quorum,
 )
 from ktui._adapters.cluster.problems.brokers import (
-    _check_cut_off_brokers,
-    _check_shared_addresses,
-    _mark_if_zookeeper_suspected,
     check_cluster_mismatch,
     check_cluster_unreachable,
+    check_cut_off_brokers,
     check_down_brokers,
     check_missing_listeners,
+    check_shared_addresses,
     check_silent_brokers,
     mark_if_starting,
+    mark_if_zookeeper_suspected,
 )
 from ktui._adapters.cluster.problems.catching_up import CatchUpProblems
 from ktui._adapters.cluster.problems.controllers import check_controllers, suspect_combined_nodes
 from ktui._adapters.cluster.problems.flapping import FlappingBrokers
 from ktui._adapters.cluster.problems.internal_topics import check_internal_topics
-from ktui._adapters.cluster.problems.node_states import _is_zookeeper_suspected
+from ktui._adapters.cluster.problems.node_states import is_zookeeper_suspected
 from ktui._adapters.cluster.problems.notes import (
     check_blocked_deletions,
     check_mixed_versions,
@@ -74,8 +74,8 @@ CLUSTER_CHECKS: Final[tuple[Callable[[ClusterSnapshot], Iterator[Problem]], ...]
     check_cluster_mismatch,
     check_down_brokers,
     check_missing_listeners,
-    _check_cut_off_brokers,
-    _check_shared_addresses,
+    check_cut_off_brokers,
+    check_shared_addresses,
     check_wrong_addresses,
     check_log_directories,
     check_internal_topics,
@@ -144,7 +144,7 @@ class ProblemDetector:
             for problem in check(snapshot)
         ]
         found += (
-            _mark_if_zookeeper_suspected(snapshot, mark_if_starting(snapshot, problem))
+            mark_if_zookeeper_suspected(snapshot, mark_if_starting(snapshot, problem))
             for problem in self._cluster_problems
         )
         found += self.unclean.current(snapshot.unclean_elections, self.limits, now)
@@ -212,9 +212,9 @@ def _unchecked_parts(snapshot: ClusterSnapshot) -> Sequence[str]:
         gaps.append("controller")
     elif snapshot.mode is Mode.MIGRATING and snapshot.controller is not None and snapshot.quorum is None:
         gaps.append("quorum")  # `/controller` keeps naming a KRaft controller that has died.
-    if _is_zookeeper_suspected(snapshot):
+    if is_zookeeper_suspected(snapshot):
         gaps.append("ZooKeeper")
-    if snapshot._has_timed_out:
+    if snapshot.has_timed_out:
         gaps.append("data that timed out")
     return tuple(dict.fromkeys(gaps))
 

@@ -171,7 +171,7 @@ class SnapshotReducer:
         if self._modes.is_another_cluster(event):
             self._reset_for_new_cluster(event.stamp)
         if event.mode is Mode.KRAFT and self._sources.is_stale(SourceName.ZOOKEEPER, "cluster id"):
-            self._modes._forget_zookeeper()  # It cannot report the end of the migration any more.
+            self._modes.forget_zookeeper()  # It cannot report the end of the migration any more.
         updated = self._modes.take(snapshot, event)
         if (snapshot.mode, updated.mode) == (Mode.MIGRATING, Mode.ZOOKEEPER):
             self._controllers.pop("quorum", None)  # The migration was rolled back.
@@ -330,7 +330,7 @@ class SnapshotReducer:
             return reported
         if previous is not None and previous.since is not None and _is_same_controller(previous, reported):
             return replace(reported, since=previous.since)
-        return replace(reported, _may_be_earlier=True) if was_blind else reported
+        return replace(reported, may_be_earlier=True) if was_blind else reported
 
     def _build_snapshot(
         self, identity: ClusterSnapshot, before: ClusterSnapshot, seen_at: float
@@ -351,7 +351,7 @@ class SnapshotReducer:
         if brokers_owner is SourceName.POLL and registered is not None and self._are_all_brokers_down(before):
             registered = tuple(replace(broker, state=BrokerState.MISSING) for broker in registered)
         brokers = self._brokers.update(registered, reported_topics.shares if is_loaded else {}, seen_at)
-        faults = self._sources._current_faults()
+        faults = self._sources.current_faults()
         topics = self._served.follow(reported_topics, absent_brokers(brokers, faults))
         self._problems.follow(topics, seen_at, is_first_look=not before.is_loaded)
         if forgotten := {broker.id for broker in before.brokers}.difference(broker.id for broker in brokers):
@@ -368,7 +368,7 @@ class SnapshotReducer:
             controller_reason=report.reason,
             controller_failure_kind=report.kind,
             has_no_controller=report.is_absent,
-            sources=tuple(sorted(self._sources._in_use({*self._sources.views, *self._sources.registered}))),
+            sources=tuple(sorted(self._sources.in_use({*self._sources.views, *self._sources.registered}))),
             sizes=self._sizes.follow(reported_topics),
             faults=faults,
             problem_since=self._problems.current,
@@ -419,12 +419,12 @@ class SnapshotReducer:
             broker = next((b for b in brokers if b.id == controller.id and b.host), None)
             endpoint = f"{broker.host}:{broker.port}" if broker else None
         if previous is not None and _is_same_controller(previous, controller):
-            since, may_be_earlier = controller.since or previous.since, previous._may_be_earlier
+            since, may_be_earlier = controller.since or previous.since, previous.may_be_earlier
         else:
             since = controller.since or (seen_at if previous is not None else None)
-            may_be_earlier = controller._may_be_earlier
+            may_be_earlier = controller.may_be_earlier
         may_be_earlier = may_be_earlier and controller.since is None
-        return replace(controller, endpoint=endpoint, since=since, _may_be_earlier=may_be_earlier)
+        return replace(controller, endpoint=endpoint, since=since, may_be_earlier=may_be_earlier)
 
 
 def _is_permission_change(diff: TopicDiff, names: Collection[str]) -> bool:

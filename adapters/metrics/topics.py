@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Final
 
-from ktui._adapters.cluster.health import _effective_min_isr
+from ktui._adapters.cluster.health import effective_min_isr
 from ktui._adapters.cluster.model import BrokerState, ClusterSnapshot
 from ktui._adapters.cluster.partition_states import State, partition_totals, under_replicated_flags
 from ktui._adapters.cluster.partitions import Column, column
@@ -120,7 +120,7 @@ def _partition_state_values(topic: Topic) -> dict[MetricFamily, list[int]]:
         UNDER_REPLICATED: under_replicated_flags(topic),
     }
     if (min_isr := topic.settings.min_isr) is not None:
-        needed = [_effective_min_isr(min_isr, count, topic.settings.is_strict) for count in counts]
+        needed = [effective_min_isr(min_isr, count, topic.settings.is_strict) for count in counts]
         pairs = list(zip(in_sync, needed, strict=True))
         states[UNDER_MIN] = [int(isr_size < required) for isr_size, required in pairs]
         states[AT_MIN] = [int(isr_size == required) for isr_size, required in pairs]

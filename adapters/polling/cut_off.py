@@ -14,7 +14,7 @@ from typing import Final
 from ktui._adapters.client.connections.lane import Lane
 from ktui._adapters.client.requests.api_versions import api_versions
 from ktui._adapters.client.requests.describe_quorum import QuorumResponse, describe_quorum
-from ktui._adapters.cluster.model import _CUT_OFF, BrokerState, Mode, Quorum, broker_location
+from ktui._adapters.cluster.model import CUT_OFF_FAULT, BrokerState, Mode, Quorum, broker_location
 from ktui._adapters.cluster.problems.quorum_replicas import has_lost_majority, is_fetching, replicas_of
 from ktui._adapters.common.errors import AdapterError, AuthorizationError, NotSupportedError
 from ktui._adapters.polling.poller import QUICK_TIMEOUT_S, Poller, PollState
@@ -30,7 +30,7 @@ _REASON: Final = "the broker has lost contact with the controller, so its metada
 class CutOffPoller(Poller):
     """A poller that tests each broker that the leader does not hear from, by having it forward a request."""
 
-    what = _CUT_OFF
+    what = CUT_OFF_FAULT
     is_vital = True
 
     def __init__(self, state: PollState) -> None:

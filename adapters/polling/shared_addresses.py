@@ -17,7 +17,7 @@ from ktui._adapters.client.connections.link import Link
 from ktui._adapters.client.connections.pool import BrokerPool
 from ktui._adapters.client.protocol.error_codes import ErrorCode
 from ktui._adapters.client.requests.broker_configs import describe_broker_configs
-from ktui._adapters.cluster.model import _SHARED_ADDRESS
+from ktui._adapters.cluster.model import SHARED_ADDRESS
 from ktui._adapters.common.addresses import Address
 from ktui._adapters.common.errors import AdapterError, RequestError
 from ktui._adapters.common.formats import name_brokers
@@ -81,7 +81,7 @@ async def leads_to(link: Link, broker: int) -> bool:
 class SharedAddressPoller(Poller):
     """A poller that reports shared addresses of active brokers. A stopped broker's address may have been reused."""
 
-    what = _SHARED_ADDRESS
+    what = SHARED_ADDRESS
 
     def __init__(self, state: PollState) -> None:
         super().__init__(state)

@@ -14,8 +14,8 @@ from typing import Final
 from ktui._adapters.client.confirmation.comparison import Comparison
 from ktui._adapters.client.confirmation.confirm import MetadataCheck
 from ktui._adapters.client.confirmation.model import BrokerView, Confirmation
-from ktui._adapters.cluster.model import _CUT_OFF, HUNG, BrokerState, ClusterSnapshot, Mode
-from ktui._adapters.cluster.problems.node_states import _cut_off_since
+from ktui._adapters.cluster.model import CUT_OFF_FAULT, HUNG, BrokerState, ClusterSnapshot, Mode
+from ktui._adapters.cluster.problems.node_states import cut_off_since
 from ktui._adapters.common.addresses import Address
 from ktui._adapters.common.errors import AdapterError
 from ktui._adapters.polling.cut_off import CutOffPoller
@@ -102,9 +102,9 @@ class StaleViewPoller(Poller):
         """Return the brokers whose fault no longer counts, because they have registered since."""
         snapshot = self._snapshot()
         reported = self._stale.intersection(
-            fault.broker for fault in snapshot.faults if fault.what == _CUT_OFF
+            fault.broker for fault in snapshot.faults if fault.what == CUT_OFF_FAULT
         )
-        return {broker for broker in reported if _cut_off_since(snapshot, broker) is None}
+        return {broker for broker in reported if cut_off_since(snapshot, broker) is None}
 
     def _is_needed(self) -> bool:
         if self._suspects or self._stale or self.state.pool.choice.stale.behind or self._inactive_brokers():

@@ -27,11 +27,11 @@ from ktui._adapters.client.requests.broker_configs import describe_broker_config
 from ktui._adapters.client.requests.config_reader import from_broker
 from ktui._adapters.client.requests.topic_settings import fetch_topic_settings
 from ktui._adapters.cluster.model import (
-    _CUT_OFF,
-    _ROUTE_UNCHECKED,
-    _ZOOKEEPER_ROUTE,
+    CUT_OFF_FAULT,
     MIN_ISR,
+    ROUTE_UNCHECKED,
     VERSIONS,
+    ZOOKEEPER_ROUTE,
     ClusterSnapshot,
     Mode,
 )
@@ -57,7 +57,7 @@ _LOCATION: Final = "this machine"
 class ZooKeeperWitnessPoller(Poller):
     """A poller that reports if only ktui is cut off from ZooKeeper. It sends nothing while ZooKeeper responds."""
 
-    what = _ZOOKEEPER_ROUTE
+    what = ZOOKEEPER_ROUTE
     is_vital = True
 
     def __init__(self, state: PollState, snapshot: Callable[[], ClusterSnapshot]) -> None:
@@ -84,12 +84,12 @@ class ZooKeeperWitnessPoller(Poller):
 
     async def poll(self) -> None:
         snapshot = self._snapshot()
-        is_needed = snapshot._zookeeper_fault is not None and snapshot.is_loaded
+        is_needed = snapshot.zookeeper_fault is not None and snapshot.is_loaded
         is_working = await self.is_zookeeper_working() if is_needed else None
         if is_working:
             self.state.set_fault(self.what, _LOCATION, "only the brokers reach ZooKeeper")
         elif is_needed and is_working is None and self._has_held_back:
-            self.state.set_fault(self.what, _LOCATION, _ROUTE_UNCHECKED, is_urgent=True)
+            self.state.set_fault(self.what, _LOCATION, ROUTE_UNCHECKED, is_urgent=True)
         else:
             self.state.clear_fault(self.what, _LOCATION)
         self._was_needed = is_needed
@@ -101,7 +101,7 @@ class ZooKeeperWitnessPoller(Poller):
         Raises AdapterError without either proof that ZooKeeper works.
         """
         snapshot = self._snapshot()
-        if snapshot._zookeeper_fault is not None and (brokers := await self._listed_by_witness(snapshot)):
+        if snapshot.zookeeper_fault is not None and (brokers := await self._listed_by_witness(snapshot)):
             return Registrations(None, brokers)
         return await read_directly()
 
@@ -167,7 +167,7 @@ class ZooKeeperWitnessPoller(Poller):
 
     def _witness(self, snapshot: ClusterSnapshot) -> int | None:
         """Return the broker to ask: a random one, for as long as it responds."""
-        failing = {fault.broker for fault in snapshot.faults if fault.what in (VERSIONS, _CUT_OFF)}
+        failing = {fault.broker for fault in snapshot.faults if fault.what in (VERSIONS, CUT_OFF_FAULT)}
         responding = set(self.state.up).difference(failing, self.state.silent)
         if self._chosen not in responding:
             # Repeated commands return to a broker that they have blocked, where the guard stops them.

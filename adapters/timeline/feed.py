@@ -121,7 +121,7 @@ class TimelineFeed(ReducerObserver):
         brokers.
         """
         source = event.stamp.source
-        is_stale = self.held.is_stale(source, "topics") and bool(self.held._in_use([source]))
+        is_stale = self.held.is_stale(source, "topics") and bool(self.held.in_use([source]))
         view = self.held.views.get(source)
         # The end of one failure does not start an outage, even if another remains from before the first load.
         has_changed = not is_stale if source in self._stale else is_stale and event.reason is not None

@@ -85,7 +85,7 @@ class BrokerStates:
             stopping=brokers_in(snapshot, NodeCondition.SHUTTING_DOWN),
             stalls=Stalls.from_snapshot(snapshot),
             lacks=lacks if snapshot.is_metadata_frozen else None,
-            _has_saved_configs=snapshot._configs_read_at is not None,
+            _has_saved_configs=snapshot.configs_read_at is not None,
         )
 
     @staticmethod

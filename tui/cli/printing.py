@@ -8,7 +8,7 @@ import signal
 import sys
 from collections.abc import Iterable, Iterator, Mapping
 
-from ktui._adapters.cluster.model import _CUT_OFF, _LISTED_AS_PROBLEMS, CERTIFICATE, ReadFailure
+from ktui._adapters.cluster.model import CERTIFICATE, CUT_OFF_FAULT, LISTED_AS_PROBLEMS, ReadFailure
 from ktui._tui.cli.exits import SignalError, print_error, print_note
 from ktui._tui.cli.fitting.width import fit_text, output_width
 from ktui._tui.text.advertised import merge_unreachable
@@ -87,6 +87,6 @@ def print_read_failures(faults: Iterable[ReadFailure]) -> None:
         if not fault.is_unsupported:
             locations.setdefault((fault.what, fault.reason), []).append(fault.where)
     for (what, reason), wheres in locations.items():
-        prefix = "" if what in (CERTIFICATE, *_LISTED_AS_PROBLEMS) else "could not read "
-        subject = "stale metadata" if what == _CUT_OFF else f"{prefix}{safe(what)}"
+        prefix = "" if what in (CERTIFICATE, *LISTED_AS_PROBLEMS) else "could not read "
+        subject = "stale metadata" if what == CUT_OFF_FAULT else f"{prefix}{safe(what)}"
         print_error(f"{subject} ({', '.join(map(safe, wheres))}): {safe(reason)}")

@@ -10,7 +10,7 @@ from typing import Final
 from ktui._adapters.cluster.health import CLASSES_WORST_FIRST, PartitionClass, classify_by_numbers
 from ktui._adapters.cluster.partitions import NOT_LOADED, Column, column
 from ktui._adapters.cluster.replica_sets import lookup_replicas
-from ktui._adapters.cluster.topics import Topic, _table_to_classify
+from ktui._adapters.cluster.topics import Topic, table_to_classify
 
 NOT_LOADED_RANK: Final = len(CLASSES_WORST_FIRST)
 """The rank of a partition whose state is not loaded. It sorts after all others."""
@@ -41,7 +41,7 @@ def severity_ranks(topic: Topic) -> list[int]:
     """
     if topic.is_deleting:
         return [HEALTHY_RANK] * topic.partition_count
-    table = _table_to_classify(topic)
+    table = table_to_classify(topic)
     leaders = (leader if leader < 0 else 0 for leader in column(table, Column.LEADER))
     sets = column(table, Column.REPLICAS), column(table, Column.ISR)
     settings = topic.settings

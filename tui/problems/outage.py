@@ -263,7 +263,7 @@ def _broker_outage(snapshot: ClusterSnapshot, problem: Problem) -> OutageSummary
 
 def _bootstrap_outage(snapshot: ClusterSnapshot, problem: Problem) -> OutageSummary:
     """Build the summary for a cluster that ktui knows only from ZooKeeper."""
-    zookeeper = "is not responding either" if snapshot._zookeeper_fault else "still lists live brokers"
+    zookeeper = "is not responding either" if snapshot.zookeeper_fault else "still lists live brokers"
     return OutageSummary(
         "No bootstrap server is responding.",
         (f"unknown: ZooKeeper {zookeeper}",),

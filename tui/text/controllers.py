@@ -11,7 +11,7 @@ def controller_since(snapshot: ClusterSnapshot, times: TimeFormatter, now: float
     controller = snapshot.controller
     return (
         ""
-        if controller is None or controller.since is None or controller._may_be_earlier
+        if controller is None or controller.since is None or controller.may_be_earlier
         else f" since {times.short(controller.since, now)}"
     )
 

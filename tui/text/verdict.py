@@ -38,4 +38,4 @@ CONNECTING: Final = HealthIndicator("connecting…", Tone.MUTED, "○")
 
 def lacks_permissions(snapshot: ClusterSnapshot) -> bool:
     """Return whether any read is known to have been denied, in which case more data may be hidden."""
-    return any(fault.is_denied for fault in (snapshot._controller_failure, *snapshot.faults))
+    return any(fault.is_denied for fault in (snapshot.controller_failure, *snapshot.faults))

@@ -14,7 +14,7 @@ from textual.containers import Vertical
 from textual.widget import Widget
 from textual.worker import Worker, WorkerState
 
-from ktui._adapters.cluster.model import _CUT_OFF, _LISTED_AS_PROBLEMS, BrokerState, ReadFailure
+from ktui._adapters.cluster.model import CUT_OFF_FAULT, LISTED_AS_PROBLEMS, BrokerState, ReadFailure
 from ktui._adapters.groups.snapshot import NO_INTEREST, GroupInterest
 from ktui._adapters.live.state_publisher import ClusterState
 from ktui._tui.actions.command import CommandError
@@ -434,7 +434,7 @@ class View(Vertical):
             fault
             for fault in snapshot.faults
             if fault.what not in expected
-            and fault.what not in (*_LISTED_AS_PROBLEMS, _CUT_OFF)
+            and fault.what not in (*LISTED_AS_PROBLEMS, CUT_OFF_FAULT)
             and (self.LISTS_UNSUPPORTED or not fault.is_unsupported)
         ]
 

@@ -12,10 +12,10 @@ from ktui._adapters.cluster.events import SourceName
 from ktui._adapters.cluster.health import PartitionClass
 from ktui._adapters.cluster.misreported_brokers import brokers_without_listener, hung_brokers, may_lead_unseen
 from ktui._adapters.cluster.model import (
-    _SHARED_ADDRESS,
     CLUSTER_MISMATCH,
     MISSING_LISTENER,
     NO_BROKER,
+    SHARED_ADDRESS,
     VERSIONS,
     Broker,
     BrokerState,
@@ -26,11 +26,11 @@ from ktui._adapters.cluster.model import (
 from ktui._adapters.cluster.problems.impact import impact_field, lacks_replica, may_refuse_writes
 from ktui._adapters.cluster.problems.node_states import (
     NodeCondition,
-    _cut_off_since,
-    _has_fetched_while_missing,
-    _is_zookeeper_suspected,
     broker_health,
+    cut_off_since,
+    has_fetched_while_missing,
     has_running_controller,
+    is_zookeeper_suspected,
 )
 from ktui._adapters.cluster.problems.replica_deficits import (
     DeficitCounts,
@@ -109,7 +109,7 @@ def check_cluster_unreachable(snapshot: ClusterSnapshot) -> Iterator[Problem]:
     # While the network may be the cause, other clients may be unaffected.
     offline = 0 if kind is not None and kind._is_inconclusive else snapshot.topics.partition_count
     effect = ProblemImpact(offline=offline, count=len(snapshot.brokers) or None)
-    if snapshot._has_bootstrap_failed:
+    if snapshot.has_bootstrap_failed:
         health = snapshot.topics.health  # from ZooKeeper
         effect = ProblemImpact(offline=health.offline, refuse_writes=health.under_min_isr)
     yield Problem(
@@ -121,7 +121,7 @@ def check_cluster_unreachable(snapshot: ClusterSnapshot) -> Iterator[Problem]:
         next=SuggestedAction.START,
         reason=reason,
         failure=kind,
-        may_be_running=snapshot._has_bootstrap_failed,
+        may_be_running=snapshot.has_bootstrap_failed,
     )
 
 
@@ -178,13 +178,13 @@ def check_down_brokers(snapshot: ClusterSnapshot) -> Iterator[Problem]:
     for broker in down:
         affected = deficits[broker.id]
         effect = replace(
-            summarize_deficits(affected), topic=_only_unavailable_topic(snapshot.topics, affected)
+            summarize_deficits(affected), topic=only_unavailable_topic(snapshot.topics, affected)
         )
         severity = Severity.AMBER
         action = SuggestedAction.START if broker.state is BrokerState.MISSING else SuggestedAction.LOOK
         if effect.offline or effect.refuse_writes:
             severity = Severity.RED
-        elif _is_drained(snapshot, broker.id):
+        elif is_drained(snapshot, broker.id):
             # ZooKeeper removes a broker's registration automatically.
             severity, action = (
                 Severity.NOTE,
@@ -194,11 +194,7 @@ def check_down_brokers(snapshot: ClusterSnapshot) -> Iterator[Problem]:
         reason = None if first is None else _STALE_WARNING if first else _MAYBE_STALE_WARNING
         if first and _has_start_order_cycle(broker.id, order):
             first, reason = (), _ALL_STALE_WARNING
-        if (
-            severity is not Severity.NOTE
-            and _cut_off_since(snapshot, broker.id) is not None
-            and first is None
-        ):
+        if severity is not Severity.NOTE and cut_off_since(snapshot, broker.id) is not None and first is None:
             action, reason = _advice_for_stale(snapshot, broker)
         yield Problem(
             kind=DOWN_BROKER_KINDS[broker.state],
@@ -247,13 +243,13 @@ def _advice_for_stale(snapshot: ClusterSnapshot, broker: Broker) -> tuple[Sugges
     )
 
 
-def _mark_if_zookeeper_suspected(snapshot: ClusterSnapshot, problem: Problem) -> Problem:
+def mark_if_zookeeper_suspected(snapshot: ClusterSnapshot, problem: Problem) -> Problem:
     """Mark a missing broker as blocked if ZooKeeper may be down and ktui cannot query it directly."""
     is_stopped = problem.kind is ProblemKind.BROKER_MISSING and problem.next not in (
         SuggestedAction.CHECK_CONTROLLER_ACCESS,
         SuggestedAction.ADD_LISTENER,
     )
-    if not is_stopped or not (snapshot._may_brokers_lack_zookeeper or _is_zookeeper_suspected(snapshot)):
+    if not is_stopped or not (snapshot.may_brokers_lack_zookeeper or is_zookeeper_suspected(snapshot)):
         return problem
     return replace(
         problem, blocked_by=ProblemKind.ZOOKEEPER_UNREACHABLE, failure=FailureKind.ZOOKEEPER_SUSPECTED
@@ -267,7 +263,7 @@ def mark_if_starting(snapshot: ClusterSnapshot, problem: Problem) -> Problem:
     broker = snapshot.broker(problem.about.broker)
     if broker is None or problem.next is SuggestedAction.ADD_LISTENER:
         return problem
-    is_running = _has_fetched_while_missing(snapshot, broker)
+    is_running = has_fetched_while_missing(snapshot, broker)
     doubts = (
         each.reason for each in snapshot.faults if (each.what, each.broker) == (MISSING_LISTENER, broker.id)
     )
@@ -285,12 +281,12 @@ def mark_if_starting(snapshot: ClusterSnapshot, problem: Problem) -> Problem:
 
 def _sign_of_life(snapshot: ClusterSnapshot, broker: Broker) -> str | None:
     """Return the reason if ktui's own connections show that a missing broker is running, or else None."""
-    if _cut_off_since(snapshot, broker.id) is not None:
+    if cut_off_since(snapshot, broker.id) is not None:
         return _advice_for_stale(snapshot, broker)[1]
     return hung_brokers(snapshot.faults).get(broker.id)
 
 
-def _check_cut_off_brokers(snapshot: ClusterSnapshot) -> Iterator[Problem]:
+def check_cut_off_brokers(snapshot: ClusterSnapshot) -> Iterator[Problem]:
     """Yield a problem for each broker that is cut off from the controller, but still listed as active.
 
     It is critical, because the metadata is then stale and hides what the controller did to the broker's partitions.
@@ -338,10 +334,10 @@ def check_silent_brokers(snapshot: ClusterSnapshot) -> Iterator[Problem]:
             )
 
 
-def _check_shared_addresses(snapshot: ClusterSnapshot) -> Iterator[Problem]:
+def check_shared_addresses(snapshot: ClusterSnapshot) -> Iterator[Problem]:
     """Yield a problem for each address that several brokers advertise. It is a note if it may be a gateway."""
     for fault in snapshot.faults:
-        if fault.what == _SHARED_ADDRESS:
+        if fault.what == SHARED_ADDRESS:
             yield Problem(
                 ProblemKind.DUPLICATE_ADDRESS,
                 ProblemSubject(place=fault.where),
@@ -376,7 +372,7 @@ def _has_start_order_cycle(broker: int, order: Mapping[int, tuple[int, ...] | No
     return bool(pending)
 
 
-def _is_drained(snapshot: ClusterSnapshot, broker: int) -> bool:
+def is_drained(snapshot: ClusterSnapshot, broker: int) -> bool:
     """Return whether the broker is known to hold no replicas while others do, which makes its absence harmless."""
     knows_all = snapshot.knows_topics and not snapshot.hides_topics
     return knows_all and bool(snapshot.shares) and broker not in snapshot.shares
@@ -411,7 +407,7 @@ def _deficits_by_broker(deficits: DeficitCounts, down: frozenset[int]) -> Mappin
     return found
 
 
-def _only_unavailable_topic(topics: TopicMap, affected: DeficitCounts) -> str | None:
+def only_unavailable_topic(topics: TopicMap, affected: DeficitCounts) -> str | None:
     """Return the one topic that these deficits leave offline or, if none is offline, under min ISR.
 
     The result is None if there is no such topic or more than one.

@@ -14,12 +14,12 @@ from ktui._adapters.cluster.model import BrokerState, ClusterSnapshot, Mode
 from ktui._adapters.cluster.partitions import Column, column
 from ktui._adapters.cluster.problems.brokers import (
     CLUSTER_UNREACHABLE_KEY,
-    _only_unavailable_topic,
+    only_unavailable_topic,
     summarize_deficits,
 )
 from ktui._adapters.cluster.problems.catch_up_progress import CatchUpProgress
-from ktui._adapters.cluster.problems.node_states import _cut_off_since
-from ktui._adapters.cluster.problems.partitions import _problems_with_deficits
+from ktui._adapters.cluster.problems.node_states import cut_off_since
+from ktui._adapters.cluster.problems.partitions import problems_with_deficits
 from ktui._adapters.cluster.problems.replica_deficits import (
     UNWRITABLE_CLASSES,
     DeficitCounts,
@@ -94,7 +94,7 @@ class CatchUpProblems:
 
     def check(self, snapshot: ClusterSnapshot, limits: ProblemLimits, now: float) -> Iterator[Problem]:
         """Yield a problem for each unhealthy topic, and one for each broker that explains several of them."""
-        topics = [_LaggingTopic(*found) for found in _problems_with_deficits(snapshot, limits)]
+        topics = [_LaggingTopic(*found) for found in problems_with_deficits(snapshot, limits)]
         followers = _healthy_brokers(snapshot) if topics else set()
         lagging = [topic for topic in topics if topic.is_explained_by(followers)]
         behind = followers & set().union(*(topic.brokers for topic in lagging))
@@ -192,7 +192,7 @@ def _isolated_brokers(
     snapshot: ClusterSnapshot, running: set[int], behind: set[int]
 ) -> Mapping[int, Isolation]:
     """Return the isolated brokers. A single broker that lags, as after each restart, needs no look at the links."""
-    stale = {broker for broker in running if _cut_off_since(snapshot, broker) is not None}
+    stale = {broker for broker in running if cut_off_since(snapshot, broker) is not None}
     if snapshot.mode is Mode.ZOOKEEPER and snapshot.controller is not None and len(stale) > 1:
         stale.add(snapshot.controller.id)  # It is the common end of their broken links.
     cut_off = stale & behind
@@ -240,7 +240,7 @@ def _isolation_problems(
         about=ProblemSubject(broker=broker, peers=isolation.peers),
         severity=Severity.RED if effect.refuse_writes else Severity.AMBER,
         since=_earliest_start(own),
-        effect=replace(effect, topic=_only_unavailable_topic(snapshot.topics, deficits)),
+        effect=replace(effect, topic=only_unavailable_topic(snapshot.topics, deficits)),
         next=SuggestedAction.CHECK_NETWORK,
         reason=_COMMON_END if len(isolation.peers) > 1 else _EITHER_END,
         may_follow_from=(CLUSTER_UNREACHABLE_KEY,),
@@ -258,7 +258,7 @@ def _count_stuck(snapshot: ClusterSnapshot, broker: int, isolation: Isolation) -
     return sum(
         count_awaiting(snapshot.topics, leader, followers)
         for leader, followers in lost.items()
-        if _cut_off_since(snapshot, leader) is not None
+        if cut_off_since(snapshot, leader) is not None
     )
 
 
@@ -290,7 +290,7 @@ def _broker_problem(
         about=ProblemSubject(broker=broker),
         severity=Severity.RED if effect.refuse_writes else Severity.AMBER,
         since=since,
-        effect=replace(effect, count=out_of_sync, topic=_only_unavailable_topic(snapshot.topics, deficits)),
+        effect=replace(effect, count=out_of_sync, topic=only_unavailable_topic(snapshot.topics, deficits)),
         next=SuggestedAction.LOOK,
         reason=f"{out_of_sync:,} of {counted(replicas, 'replica')} out of sync",
         may_follow_from=(CLUSTER_UNREACHABLE_KEY,),

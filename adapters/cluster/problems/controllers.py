@@ -10,8 +10,8 @@ from typing import Final
 from ktui._adapters.cluster.events import SourceName
 from ktui._adapters.cluster.misreported_brokers import hung_brokers
 from ktui._adapters.cluster.model import (
-    _ZOOKEEPER_SERVER,
     ZOOKEEPER_NOT_RESPONDING,
+    ZOOKEEPER_SERVER,
     BrokerState,
     ClusterSnapshot,
     ControllerProbe,
@@ -68,18 +68,18 @@ def check_controllers(snapshot: ClusterSnapshot) -> Iterator[Problem]:
 def _is_every_node_silent(snapshot: ClusterSnapshot) -> bool:
     """Return whether no broker and no controller responds, so that none is left to report a lost quorum."""
     is_unanswered = snapshot.is_unanswered and snapshot.authentication_fault is None
-    answers = {probe.answers for probe in snapshot.controllers}
-    return is_unanswered and snapshot.controller is None and answers == {False}
+    responses = {probe.answers for probe in snapshot.controllers}
+    return is_unanswered and snapshot.controller is None and responses == {False}
 
 
 def _check_zookeeper(snapshot: ClusterSnapshot) -> Iterator[Problem]:
     """Yield a problem if ZooKeeper is unreachable. It is only a warning if the brokers still reach it."""
-    if (fault := snapshot._zookeeper_fault) is None:
+    if (fault := snapshot.zookeeper_fault) is None:
         return
     kind, about = ProblemKind.ZOOKEEPER_UNREACHABLE, ProblemSubject()
     since = fault.since if SourceName.ZOOKEEPER in snapshot.sources else None
     reason = fault.reason.removeprefix(ZOOKEEPER_NOT_RESPONDING).removeprefix(_RECORDED_PREFIX)
-    if snapshot._only_ktui_lacks_zookeeper:
+    if snapshot.only_ktui_lacks_zookeeper:
         yield Problem(
             kind,
             about,
@@ -87,7 +87,7 @@ def _check_zookeeper(snapshot: ClusterSnapshot) -> Iterator[Problem]:
             since,
             next=SuggestedAction.CHECK_NETWORK,
             reason=reason,
-            may_be_running=not snapshot._may_brokers_lack_zookeeper,
+            may_be_running=not snapshot.may_brokers_lack_zookeeper,
         )
     else:
         effect = ProblemImpact(stalled=count_stalled(snapshot))
@@ -107,13 +107,13 @@ def _check_zookeeper(snapshot: ClusterSnapshot) -> Iterator[Problem]:
 
 def _zookeeper_outage_keys(snapshot: ClusterSnapshot) -> tuple[str, ...]:
     """Return ZooKeeper's problem as a possible cause, unless it affects only ktui."""
-    return () if snapshot._only_ktui_lacks_zookeeper else (ZOOKEEPER_UNREACHABLE_KEY,)
+    return () if snapshot.only_ktui_lacks_zookeeper else (ZOOKEEPER_UNREACHABLE_KEY,)
 
 
 def _check_zookeeper_servers(snapshot: ClusterSnapshot) -> Iterator[Problem]:
     """Yield a problem for each voter that does not serve. It is a warning if the next failure loses the majority."""
     for fault in snapshot.faults:
-        if fault.what == _ZOOKEEPER_SERVER:
+        if fault.what == ZOOKEEPER_SERVER:
             yield Problem(
                 ProblemKind.ZOOKEEPER_SERVER_MISSING,
                 ProblemSubject(place=fault.where),
@@ -125,15 +125,15 @@ def _check_zookeeper_servers(snapshot: ClusterSnapshot) -> Iterator[Problem]:
             )
 
 
-def unresponsive_controllers(asked: Sequence[ControllerProbe]) -> list[ControllerProbe]:
+def unresponsive_controllers(probes: Sequence[ControllerProbe]) -> list[ControllerProbe]:
     """Return the controllers that do not respond, although they should be reachable from this machine."""
-    return [probe for probe in asked if probe.answers is False]
+    return [probe for probe in probes if probe.answers is False]
 
 
-def confirmed_down_controllers(asked: Sequence[ControllerProbe]) -> list[ControllerProbe]:
+def confirmed_down_controllers(probes: Sequence[ControllerProbe]) -> list[ControllerProbe]:
     """Return the unresponsive controllers, unless a firewall in front of all controllers would look the same."""
-    is_route_open = len(asked) == 1 or any(probe.answers for probe in asked)
-    return [probe for probe in unresponsive_controllers(asked) if is_route_open or probe._is_confirmed_down]
+    is_route_open = len(probes) == 1 or any(probe.answers for probe in probes)
+    return [probe for probe in unresponsive_controllers(probes) if is_route_open or probe._is_confirmed_down]
 
 
 def _controllers_to_recover(snapshot: ClusterSnapshot) -> list[ControllerProbe]:

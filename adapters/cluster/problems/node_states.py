@@ -13,7 +13,7 @@ from typing import Final, NamedTuple
 from ktui._adapters.cluster.events import SourceName
 from ktui._adapters.cluster.misreported_brokers import brokers_without_listener, never_reached_brokers
 from ktui._adapters.cluster.model import (
-    _CUT_OFF,
+    CUT_OFF_FAULT,
     NO_ZOOKEEPER,
     Broker,
     BrokerState,
@@ -92,7 +92,7 @@ class _BrokerStates:
         self._without_listener = brokers_without_listener(snapshot.faults)
         self._never_reached = never_reached_brokers(snapshot.faults)
         self._lost_peers = {each.about.broker: each.about.peers for each in problems if each.about.peers}
-        self._is_unknown = snapshot.authentication_fault is not None or snapshot._has_bootstrap_failed
+        self._is_unknown = snapshot.authentication_fault is not None or snapshot.has_bootstrap_failed
         self._is_unreachable = snapshot.listener_fault is not None
         self._is_unanswered = snapshot.is_unanswered
 
@@ -119,14 +119,14 @@ class _BrokerStates:
             return NodeHealth(NodeCondition.NOT_RESPONDING, broker.outage_since)
         if broker.id in self._never_reached:
             return NodeHealth(NodeCondition.UNREACHABLE)
-        if (since := _cut_off_since(self._snapshot, broker.id)) is not None:
+        if (since := cut_off_since(self._snapshot, broker.id)) is not None:
             return NodeHealth(NodeCondition.CUT_OFF, since)
         return NodeHealth(NodeCondition.UP, broker.since)
 
 
-def _cut_off_since(snapshot: ClusterSnapshot, broker: int) -> float | None:
+def cut_off_since(snapshot: ClusterSnapshot, broker: int) -> float | None:
     """Return when ktui found that a running broker has lost the controller, or None if it has not."""
-    faults = (fault for fault in snapshot.faults if fault.what == _CUT_OFF and fault.broker == broker)
+    faults = (fault for fault in snapshot.faults if fault.what == CUT_OFF_FAULT and fault.broker == broker)
     since = next((fault.since for fault in faults), None)
     return None if since is None or _has_rejoined_after(snapshot, broker, since) else since
 
@@ -200,7 +200,7 @@ def has_running_controller(snapshot: ClusterSnapshot, broker: Broker) -> bool:
     return any(voter.id == broker.id and has_current_log(snapshot, voter) for voter in snapshot.quorum.voters)
 
 
-def _has_fetched_while_missing(snapshot: ClusterSnapshot, broker: Broker) -> bool:
+def has_fetched_while_missing(snapshot: ClusterSnapshot, broker: Broker) -> bool:
     """Return whether a missing broker still fetches the metadata log, which proves that its process runs."""
     if snapshot.quorum is None or snapshot.is_unanswered or not is_fetching(snapshot.quorum, broker.id):
         return False
@@ -238,7 +238,7 @@ def without_down_controller(snapshot: ClusterSnapshot) -> ClusterSnapshot:
     return replace(snapshot, controller=None, controller_reason=f"no response from {broker.id}")
 
 
-def _is_zookeeper_suspected(snapshot: ClusterSnapshot) -> bool:
+def is_zookeeper_suspected(snapshot: ClusterSnapshot) -> bool:
     """Return whether requests that depend on ZooKeeper get no response, and ktui cannot query it directly."""
     if SourceName.ZOOKEEPER in snapshot.sources:
         return False

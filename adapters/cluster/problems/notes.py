@@ -10,7 +10,7 @@ from typing import Final
 from weakref import WeakKeyDictionary
 
 from ktui._adapters.cluster.deletions import find_deletion_blockers
-from ktui._adapters.cluster.model import _SHARED_ADDRESS, BrokerState, ClusterSnapshot, Mode
+from ktui._adapters.cluster.model import SHARED_ADDRESS, BrokerState, ClusterSnapshot, Mode
 from ktui._adapters.cluster.partitions import Column, column, joined_columns
 from ktui._adapters.cluster.problems.brokers import DOWN_BROKER_KINDS, down_broker_keys
 from ktui._adapters.cluster.problems.partitions import MAX_LISTED_TOPICS
@@ -174,7 +174,7 @@ def check_preferred_leaders(snapshot: ClusterSnapshot) -> Iterator[Problem]:
 
     Nothing is reported while a broker is down, because its leaderships are then expected to be elsewhere.
     """
-    if any(fault.what == _SHARED_ADDRESS and fault.is_urgent for fault in snapshot.faults):
+    if any(fault.what == SHARED_ADDRESS and fault.is_urgent for fault in snapshot.faults):
         return  # An election would give partitions to a broker that no client can reach.
     count = snapshot.topics.health.not_preferred_leader
     if count and not any(broker.state in DOWN_BROKER_KINDS for broker in snapshot.brokers):

@@ -33,7 +33,7 @@ MAX_LISTED_PARTITIONS: Final = 20
 _KINDS: Final = (ProblemKind.PARTITIONS_OFFLINE, ProblemKind.UNDER_MIN_ISR, ProblemKind.UNDER_REPLICATED)
 
 
-def _problems_with_deficits(
+def problems_with_deficits(
     snapshot: ClusterSnapshot, limits: ProblemLimits
 ) -> Iterator[tuple[Problem, DeficitCounts]]:
     """Yield the problems of `check_unhealthy_partitions`, each with the replica deficits that it reports."""

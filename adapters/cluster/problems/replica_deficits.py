@@ -21,7 +21,7 @@ from ktui._adapters.cluster.health import (
 )
 from ktui._adapters.cluster.partitions import NO_LEADER, Column, joined_columns, partition_at
 from ktui._adapters.cluster.replica_sets import lookup_replicas
-from ktui._adapters.cluster.topics import Topic, TopicChunk, TopicMap, _table_to_classify
+from ktui._adapters.cluster.topics import Topic, TopicChunk, TopicMap, table_to_classify
 
 
 class ReplicaDeficit(NamedTuple):
@@ -107,7 +107,7 @@ def partition_deficits(topic: Topic) -> Iterator[tuple[int, ReplicaDeficit]]:
     if topic.is_deleting:
         return
     cache, adding = _deficit_cache(topic.settings.min_isr, topic.settings.is_strict), dict(topic.adding)
-    for index, deficit in enumerate(map(cache.__getitem__, _health_keys([_table_to_classify(topic)]))):
+    for index, deficit in enumerate(map(cache.__getitem__, _health_keys([table_to_classify(topic)]))):
         if deficit is None:
             continue
         if index in adding and deficit.which not in UNWRITABLE_CLASSES:

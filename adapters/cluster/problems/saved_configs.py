@@ -13,7 +13,7 @@ def with_config_age(
     problems: list[Problem], snapshot: ClusterSnapshot, now: float
 ) -> tuple[list[Problem], float]:
     """Return the problems with the age of their configs in whole minutes or hours, and when that age next changes."""
-    read_at = snapshot._configs_read_at
+    read_at = snapshot.configs_read_at
     if read_at is None or not any(problem.effect.refuse_writes for problem in problems):
         return problems, inf
     step_s = 60 if now - read_at < 3600 else 3600

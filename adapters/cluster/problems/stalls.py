@@ -44,7 +44,7 @@ class Stalls:
     reported: TopicMap
     is_lasting: bool
     """Whether no controller can end the stalls. Otherwise they last seconds, or only ktui is cut off."""
-    _possible: Stalls | None = None
+    possible: Stalls | None = None
     """These stalls, and those that the unreachable brokers cause if they are dead."""
 
     @staticmethod
@@ -68,7 +68,7 @@ class Stalls:
         row = tuple(column(topic.table, which)[index] for which in _COLUMNS)
         return _is_stalled(self.blockers, _min_isr_of(topic), row)
 
-    def _indexes_in(self, name: str) -> list[int]:
+    def indexes_in(self, name: str) -> list[int]:
         """Return the indexes of a topic's stalled partitions."""
         topic = self.reported.get(name)
         if topic is None or topic.is_deleting:

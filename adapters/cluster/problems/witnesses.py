@@ -9,8 +9,8 @@ from ktui._adapters.cluster.broker_shares import EMPTY_SHARE
 from ktui._adapters.cluster.model import Broker, BrokerState, ClusterSnapshot
 from ktui._adapters.cluster.problems.node_states import (
     NodeCondition,
-    _cut_off_since,
     broker_health,
+    cut_off_since,
 )
 from ktui._adapters.cluster.problems.quorum_replicas import is_fetching
 from ktui._adapters.problems.model import Problem
@@ -36,7 +36,7 @@ def witnesses_of(snapshot: ClusterSnapshot, broker: Broker, problems: Iterable[P
         NodeCondition.UNREACHABLE,
         NodeCondition.MISSING,
     )
-    responds |= broker.state is BrokerState.MISSING and _cut_off_since(snapshot, broker.id) is not None
+    responds |= broker.state is BrokerState.MISSING and cut_off_since(snapshot, broker.id) is not None
     if snapshot.is_metadata_frozen or snapshot.is_unanswered:
         return Witnesses(responds, None, None)
     is_isolated = _is_isolated(broker, problems)
@@ -52,7 +52,7 @@ def _is_isolated(broker: Broker, problems: Iterable[Problem]) -> bool:
 
 
 def _is_seen_by_controller(snapshot: ClusterSnapshot, broker: Broker) -> bool:
-    if _cut_off_since(snapshot, broker.id) is not None:
+    if cut_off_since(snapshot, broker.id) is not None:
         return False
     is_active = broker.state in (BrokerState.UP, BrokerState.SHUTTING_DOWN)
     return is_active or (snapshot.quorum is not None and bool(is_fetching(snapshot.quorum, broker.id)))

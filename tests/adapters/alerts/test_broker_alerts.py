@@ -7,7 +7,7 @@ from functools import partial
 
 from ktui._adapters.alerts.causes import is_confirmed_recovered, problem_sightings
 from ktui._adapters.alerts.tracker import AlertTracker
-from ktui._adapters.cluster.model import _CUT_OFF, BrokerState, ClusterSnapshot, ReadFailure
+from ktui._adapters.cluster.model import CUT_OFF_FAULT, BrokerState, ClusterSnapshot, ReadFailure
 from ktui._adapters.live.problem_detector import ProblemDetector
 from ktui._adapters.live.state_publisher import ClusterState
 from tests.support.broker_faults import cluster, with_isr
@@ -69,7 +69,7 @@ def test_repeated_short_outages_of_a_broker_raise_a_single_flapping_alert() -> N
 
 
 def test_broker_cut_off_from_the_quorum_raises_no_second_alert_when_it_is_fenced() -> None:
-    faults = (ReadFailure(_CUT_OFF, "broker 3", "stale", NOW),)
+    faults = (ReadFailure(CUT_OFF_FAULT, "broker 3", "stale", NOW),)
     stale = cluster(with_isr("a"), faults=faults)
     fresh = cluster(with_isr("a", (1, 2), min_isr=3), states={3: BrokerState.FENCED}, faults=faults)
 

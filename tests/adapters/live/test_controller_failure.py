@@ -24,5 +24,5 @@ def test_controller_failure_without_an_error_category_is_classified_by_its_messa
     reason: str, kind: FailureKind | None, expected: tuple[bool, bool]
 ) -> None:
     event = ControllerChanged(Stamp(SourceName.POLL, 1.0), None, reason, kind=kind)
-    failure = SnapshotReducer().apply([decode_event(encode_event(event, []), [])])._controller_failure
+    failure = SnapshotReducer().apply([decode_event(encode_event(event, []), [])]).controller_failure
     assert (failure.is_denied, failure.is_unsupported) == expected

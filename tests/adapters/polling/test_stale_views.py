@@ -15,7 +15,7 @@ from ktui._adapters.client.confirmation.model import BrokerView, Confirmation
 from ktui._adapters.client.connections.lane import Lane
 from ktui._adapters.client.connections.pool import BrokerPool
 from ktui._adapters.cluster.events import TopicState
-from ktui._adapters.cluster.model import _CUT_OFF, BrokerState, ClusterSnapshot, Mode, ReadFailure
+from ktui._adapters.cluster.model import CUT_OFF_FAULT, BrokerState, ClusterSnapshot, Mode, ReadFailure
 from ktui._adapters.common.addresses import Address
 from ktui._adapters.common.errors import NoResponseError
 from ktui._adapters.live.problem_detector import ProblemDetector
@@ -71,8 +71,8 @@ async def stale_after_each_check(
     poller, results = StaleViewPoller(polled, lambda: snapshot, CutOffPoller(polled), lambda: None), []
     for _ in range(3):
         await poller.follow(Confirmation(current, {}), is_routine=True)
-        assert set(polled.fault_locations(_CUT_OFF)) <= {"broker 1"}
-        results.append(bool(polled.fault_locations(_CUT_OFF)))
+        assert set(polled.fault_locations(CUT_OFF_FAULT)) <= {"broker 1"}
+        results.append(bool(polled.fault_locations(CUT_OFF_FAULT)))
     return results
 
 
@@ -122,7 +122,7 @@ async def test_registered_broker_is_stale_while_its_isrs_stay_different_from_the
 def test_stale_broker_is_one_problem_whose_advice_is_not_to_start_it_or_to_wait(
     states: dict[int, BrokerState], cause: str, action: SuggestedAction
 ) -> None:
-    faults = (ReadFailure(_CUT_OFF, "broker 1", "stale", NOW),)
+    faults = (ReadFailure(CUT_OFF_FAULT, "broker 1", "stale", NOW),)
     snapshot = replace(
         cluster(orders((2, 3)), states=states), mode=Mode.ZOOKEEPER, quorum=None, faults=faults
     )
@@ -134,7 +134,7 @@ def test_stale_broker_is_one_problem_whose_advice_is_not_to_start_it_or_to_wait(
 
 def rejoined_at(at: float) -> ClusterSnapshot:
     """Return a cluster whose broker 1 was found to be stale at `NOW`."""
-    snapshot, faults = cluster(orders((2, 3))), (ReadFailure(_CUT_OFF, "broker 1", "stale", NOW),)
+    snapshot, faults = cluster(orders((2, 3))), (ReadFailure(CUT_OFF_FAULT, "broker 1", "stale", NOW),)
     brokers = (replace(snapshot.brokers[0], since=at), *snapshot.brokers[1:])
     return replace(snapshot, mode=Mode.ZOOKEEPER, quorum=None, faults=faults, brokers=brokers)
 
@@ -159,7 +159,7 @@ async def test_broker_that_is_still_stale_after_rejoining_gets_a_new_fault(
     for _ in range(2):
         await poller.follow(Confirmation(view(2), {}), is_routine=True)
 
-    assert [*map(bool, events.reasons(_CUT_OFF))] == reports
+    assert [*map(bool, events.reasons(CUT_OFF_FAULT))] == reports
 
 
 @pytest.mark.parametrize("bootstrap", ALL)
@@ -186,7 +186,7 @@ async def test_all_lanes_move_to_the_controller_if_stale_brokers_outvote_it(
     poller = StaleViewPoller(polled, lambda: snapshot, CutOffPoller(polled), lambda: None)
 
     assert await poller.follow(Confirmation(views[3], {}))
-    assert polled.fault_locations(_CUT_OFF) == ["broker 1", "broker 3"]
+    assert polled.fault_locations(CUT_OFF_FAULT) == ["broker 1", "broker 3"]
     assert {pool.bootstrap_link(lane, timeout_s=0).address for lane in Lane} == {ADDRESSES[2]}
 
 
@@ -288,7 +288,7 @@ async def test_single_check_compares_a_suspect_with_a_later_reference(
         Confirmation(view(2, (2, 3)), {})
     )
 
-    assert bool(polled.fault_locations(_CUT_OFF)) is is_stale
+    assert bool(polled.fault_locations(CUT_OFF_FAULT)) is is_stale
 
 
 @pytest.mark.parametrize(

@@ -13,9 +13,9 @@ from ktui._adapters.client.connections.blocking.policy import Reach, Role
 from ktui._adapters.client.connections.codec import ApiKey
 from ktui._adapters.cluster.events import SourceName, SourceState, Stamp
 from ktui._adapters.cluster.model import (
-    _ZOOKEEPER_ROUTE,
     NO_ZOOKEEPER,
     VERSIONS,
+    ZOOKEEPER_ROUTE,
     ClusterSnapshot,
     Mode,
     ReadFailure,
@@ -131,7 +131,7 @@ async def test_guard_gets_registrations_from_a_broker_only_while_it_reads_from_z
 
 
 def test_result_is_not_printed_as_a_failed_read(capsys: pytest.CaptureFixture[str]) -> None:
-    print_read_failures([ReadFailure(_ZOOKEEPER_ROUTE, "this machine", "blocked", NOW)])
+    print_read_failures([ReadFailure(ZOOKEEPER_ROUTE, "this machine", "blocked", NOW)])
 
     assert "could not read" not in capsys.readouterr().err
 

@@ -8,7 +8,7 @@ from dataclasses import replace
 import pytest
 
 from ktui._adapters.cluster.model import (
-    _CUT_OFF,
+    CUT_OFF_FAULT,
     BrokerState,
     Controller,
     ControllerProbe,
@@ -303,7 +303,7 @@ def test_active_controller_of_kraft_is_the_leader_of_the_quorum() -> None:
     [(zookeeper, (2,), True), (zookeeper, (1, 2), False), (kraft, (2,), False)],
 )
 def test_only_a_zookeeper_controller_may_stop_to_reconnect_a_broker(build, nodes, may_stop) -> None:
-    stale = ReadFailure(_CUT_OFF, "broker 3", "stale", NOW + 1)
+    stale = ReadFailure(CUT_OFF_FAULT, "broker 3", "stale", NOW + 1)
     assert (
         assess_stop(build([], controller=Controller(2, 1, "metadata"), faults=(stale,)), nodes).may_stop
         is may_stop

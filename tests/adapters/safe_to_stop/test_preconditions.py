@@ -9,7 +9,7 @@ from itertools import combinations, product
 import pytest
 
 from ktui._adapters.cluster.model import (
-    _CUT_OFF,
+    CUT_OFF_FAULT,
     HIDDEN_TOPICS,
     NO_TOPICS_RETURNED,
     NO_ZOOKEEPER,
@@ -174,13 +174,13 @@ def test_only_the_ends_of_the_broken_link_may_stop_while_a_broker_misses_the_con
     node: int, may_stop: bool
 ) -> None:
     healthy = zookeeper([orders((1, 2, 3), (1, 2, 3), 2)], controller=Controller(2, 1, "metadata"))
-    stale = replace(healthy, faults=(ReadFailure(_CUT_OFF, "broker 3", "stale", NOW + 1),))
+    stale = replace(healthy, faults=(ReadFailure(CUT_OFF_FAULT, "broker 3", "stale", NOW + 1),))
     assert (verdict(healthy, node).may_stop, verdict(stale, node).may_stop) == (True, may_stop)
 
 
 def test_cut_off_brokers_are_an_observed_fault_that_leaves_the_controller_free_to_stop() -> None:
     healthy = zookeeper([orders((1, 2, 3), (1, 2, 3), 2)], controller=Controller(2, 1, "metadata"))
-    faults = tuple(ReadFailure(_CUT_OFF, f"broker {each}", "stale", NOW + 1) for each in (1, 3))
+    faults = tuple(ReadFailure(CUT_OFF_FAULT, f"broker {each}", "stale", NOW + 1) for each in (1, 3))
     verdicts = [verdict(replace(healthy, faults=faults), node) for node in (1, 2, 3)]
 
     assert [each.answer for each in verdicts] == ["no", "yes", "no"]

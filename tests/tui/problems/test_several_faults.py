@@ -15,9 +15,9 @@ from ktui._adapters.cluster.events import (
     SourceState,
 )
 from ktui._adapters.cluster.model import (
-    _ZOOKEEPER_ROUTE,
     NO_BROKER,
     NO_ZOOKEEPER,
+    ZOOKEEPER_ROUTE,
     Broker,
     BrokerState,
     ClusterSnapshot,
@@ -209,7 +209,7 @@ def test_advice_is_to_check_an_unreachable_zookeeper_first_unless_a_broker_reach
 ) -> None:
     faults = (
         ReadFailure(*NO_ZOOKEEPER, "connection refused", START),
-        ReadFailure(_ZOOKEEPER_ROUTE, "this machine", "no route", START, is_urgent=is_unconfirmed),
+        ReadFailure(ZOOKEEPER_ROUTE, "this machine", "no route", START, is_urgent=is_unconfirmed),
     )
     snapshot = replace(cluster(1, mode=Mode.ZOOKEEPER).reducer.snapshot, faults=faults)
     found = problems(snapshot)

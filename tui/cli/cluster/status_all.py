@@ -266,7 +266,7 @@ def _broker_counts(report: StatusReport) -> dict[str, int | None]:
     """Return the number of brokers that are up, or None if none could be asked, and the number that are known."""
     snapshot = report.snapshot
     return {
-        "up": None if snapshot._has_bootstrap_failed else count_brokers_up(snapshot, report.wrong.problems),
+        "up": None if snapshot.has_bootstrap_failed else count_brokers_up(snapshot, report.wrong.problems),
         "known": len(snapshot.brokers),
     }
 

@@ -36,7 +36,7 @@ class StatusReport(NamedTuple):
         codes = {health_exit_code(self.snapshot, self.wrong)}
         if self.connectors is not None and self.connectors.reason is not None:
             codes.add(ExitCode.NO_CONNECTION)
-        if is_strict and self.snapshot._discovered_outage is not None:
+        if is_strict and self.snapshot.discovered_outage is not None:
             codes.add(ExitCode.NO_CONNECTION)
         return worst_code(codes | ({_strict_exit_code(self.wrong, self.groups)} if is_strict else set()))
 
@@ -205,11 +205,11 @@ def _fails_health_check(problem: Problem) -> bool:
 
 def _refuses_clients(snapshot: ClusterSnapshot, problem: Problem) -> bool:
     """Return whether a registered broker refuses connections, and may hold replicas."""
-    from ktui._adapters.cluster.problems.brokers import _is_drained
+    from ktui._adapters.cluster.problems.brokers import is_drained
     from ktui._adapters.common.errors import FailureKind
 
     broker = problem.about.broker
-    return problem.failure is FailureKind.REFUSED and broker is not None and not _is_drained(snapshot, broker)
+    return problem.failure is FailureKind.REFUSED and broker is not None and not is_drained(snapshot, broker)
 
 
 def _is_controller_unreported(snapshot: ClusterSnapshot) -> bool:

@@ -31,7 +31,7 @@ def status_document(
     unhealthy = list(islice(unhealthy_partitions(snapshot), limit))
     return {
         "taken_at": iso_timestamp(snapshot.taken_at),
-        "complete": not (snapshot.is_partial or snapshot._lacks_strict_min_isr)
+        "complete": not (snapshot.is_partial or snapshot.lacks_strict_min_isr)
         and snapshot.listener_fault is None,
         "metadata_frozen": snapshot.is_metadata_frozen,
         "cluster_id": snapshot.cluster_id,

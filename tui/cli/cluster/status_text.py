@@ -10,8 +10,8 @@ from ktui._adapters.cluster.compatible import KAFKA_COMPATIBLE
 from ktui._adapters.cluster.cordons import is_broker_cordoned
 from ktui._adapters.cluster.misreported_brokers import may_lead_unseen
 from ktui._adapters.cluster.model import (
-    _LISTED_AS_PROBLEMS,
     CERTIFICATE,
+    LISTED_AS_PROBLEMS,
     THROTTLE,
     Broker,
     ClusterSnapshot,
@@ -74,7 +74,7 @@ def status_lines(
         *_partition_count_lines(snapshot),
     ]
     lines += list(_unhealthy_partition_lines(snapshot, limit))
-    if snapshot._has_timed_out:
+    if snapshot.has_timed_out:
         suspects_zookeeper = any(fault.kind is FailureKind.ZOOKEEPER_SUSPECTED for fault in snapshot.faults)
         advice = "Check ZooKeeper." if suspects_zookeeper else "Try a longer --timeout."
         lines += ["", f"INCOMPLETE: timed out before all data was read. {advice}"]
@@ -85,7 +85,7 @@ def status_lines(
     not_read = [
         fault
         for fault in snapshot.faults
-        if fault.what not in (CERTIFICATE, *_LISTED_AS_PROBLEMS) and not fault.is_unsupported
+        if fault.what not in (CERTIFICATE, *LISTED_AS_PROBLEMS) and not fault.is_unsupported
     ]
     if unsupported := unsupported_names(snapshot.faults):
         lines += ["", unsupported_note(unsupported)]
@@ -144,7 +144,7 @@ def _broker_lines(snapshot: ClusterSnapshot, problems: Sequence[Problem]) -> Ite
     )
     if snapshot.authentication_fault is not None:
         yield "Brokers     unknown, because ktui cannot authenticate"
-    elif snapshot._has_bootstrap_failed:
+    elif snapshot.has_bootstrap_failed:
         yield "Brokers     unknown, because no bootstrap server is responding"
     elif snapshot.is_unanswered and not snapshot.brokers:
         yield "Brokers     none responding, and none registered"

@@ -48,7 +48,7 @@ def _report_no_quorum(snapshot: ClusterSnapshot) -> int:
     print_error(f"Cannot describe the quorum: {safe(snapshot.controller_reason or 'no response')}.")
     for line in _problem_lines(snapshot):
         print_error(line)
-    is_refused = snapshot.has_no_controller or snapshot._controller_failure.is_denied
+    is_refused = snapshot.has_no_controller or snapshot.controller_failure.is_denied
     return ExitCode.REFUSED if is_refused else ExitCode.NO_CONNECTION
 
 

@@ -28,7 +28,7 @@ def list_document(snapshot: ClusterSnapshot, topics: Iterable[Topic], rates: Rat
     """Return the JSON document of `ktui topic list`."""
     stalls = Stalls.from_snapshot(snapshot)
     return {
-        "complete": not (snapshot.is_partial or snapshot._lacks_strict_min_isr),
+        "complete": not (snapshot.is_partial or snapshot.lacks_strict_min_isr),
         "metadata_frozen": snapshot.is_metadata_frozen,
         "topics": [_topic_document(snapshot, topic, rates, stalls) for topic in topics],
         "faults": fault_documents(snapshot.faults),

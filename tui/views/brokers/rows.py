@@ -383,7 +383,7 @@ def title(snapshot: ClusterSnapshot, problems: Sequence[Problem] = ()) -> Line:
     )
     parts += (f"{counts[each]:,} {node_label(NodeHealth(each)).text}" for each in shown)
     if snapshot.is_unanswered:
-        is_unknown = snapshot.authentication_fault or snapshot._has_bootstrap_failed
+        is_unknown = snapshot.authentication_fault or snapshot.has_bootstrap_failed
         parts.append("state unknown" if is_unknown else "none responding")
     tone = Tone.MUTED if len(parts) == 1 else Tone.BAD
     return line(TextRun("Brokers", Tone.TITLE), TextRun(f"  {', '.join(parts)}", tone))

@@ -61,7 +61,7 @@ def leader_terms(timeline: TimelineSnapshot, snapshot: ClusterSnapshot) -> Seque
             terms[-1] = replace(terms[-1], ended=entry.at)
             terms.append(LeaderTerm(after, entry.at))
     if not terms and (controller := snapshot.controller) is not None:
-        terms.append(LeaderTerm(controller.id, None if controller._may_be_earlier else controller.since))
+        terms.append(LeaderTerm(controller.id, None if controller.may_be_earlier else controller.since))
     return terms
 
 

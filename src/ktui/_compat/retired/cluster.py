@@ -7,7 +7,7 @@ from collections.abc import Iterable, Iterator
 
 from ktui._adapters.cluster.model import ClusterSnapshot
 from ktui._adapters.cluster.partitions import Column, Partition, _row_values, pack_table
-from ktui._adapters.cluster.problems.partitions import _problems_with_deficits
+from ktui._adapters.cluster.problems.partitions import problems_with_deficits
 from ktui._adapters.problems.limits import NO_LIMITS, ProblemLimits
 from ktui._adapters.problems.model import Problem
 
@@ -29,4 +29,4 @@ def check_unhealthy_partitions(
 
     Topics beyond `MAX_LISTED_TOPICS` share one problem.
     """
-    return (problem for problem, _ in _problems_with_deficits(snapshot, limits))
+    return (problem for problem, _ in problems_with_deficits(snapshot, limits))

@@ -8,7 +8,7 @@ import pytest
 
 from ktui._adapters.cluster.broker_registry import BrokerRegistry, merge_polled_brokers
 from ktui._adapters.cluster.model import (
-    _CUT_OFF,
+    CUT_OFF_FAULT,
     HUNG,
     MISSING_LISTENER,
     BrokerState,
@@ -31,7 +31,7 @@ from ktui._tui.views.brokers.rows import title
 from tests.support.broker_faults import cluster, counted, network, replica, with_isr
 from tests.tui.builders import NOW, broker, partition, topic
 
-CUT_OFF = (ReadFailure(_CUT_OFF, "broker 3", "stale", NOW - 5),)
+CUT_OFF = (ReadFailure(CUT_OFF_FAULT, "broker 3", "stale", NOW - 5),)
 
 
 @pytest.mark.parametrize(
@@ -101,7 +101,7 @@ def test_combined_broker_and_controller_cut_off_from_the_quorum_is_reported_as_o
     ]
 
 
-@pytest.mark.parametrize(("what", "step"), [(_CUT_OFF, "check"), (HUNG, "check"), ("other", "start")])
+@pytest.mark.parametrize(("what", "step"), [(CUT_OFF_FAULT, "check"), (HUNG, "check"), ("other", "start")])
 def test_advice_is_not_to_start_a_running_broker_even_if_the_start_order_is_unknown(
     what: str, step: str
 ) -> None:
@@ -131,7 +131,7 @@ def test_advice_is_not_to_start_a_hung_controller(is_hung: bool, step: str) -> N
     }
 
 
-@pytest.mark.parametrize(("what", "step"), [(_CUT_OFF, "check"), (HUNG, "check"), ("other", "start")])
+@pytest.mark.parametrize(("what", "step"), [(CUT_OFF_FAULT, "check"), (HUNG, "check"), ("other", "start")])
 def test_advice_for_a_stale_replica_is_not_to_start_a_running_broker_first(what: str, step: str) -> None:
     offline = topic("orders", [partition(0, (2, 3), (3,), leader=-1)])
     faults = (ReadFailure(what, "broker 3", "evidence", NOW - 5),)

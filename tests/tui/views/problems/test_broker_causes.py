@@ -7,7 +7,7 @@ from dataclasses import replace
 
 import pytest
 
-from ktui._adapters.cluster.model import _CUT_OFF, HUNG, BrokerState, Controller, Mode, ReadFailure
+from ktui._adapters.cluster.model import CUT_OFF_FAULT, HUNG, BrokerState, Controller, Mode, ReadFailure
 from ktui._adapters.live.problem_detector import ProblemDetector
 from ktui._tui.cli.cluster.status_check import health_exit_code
 from ktui._tui.cli.cluster.status_text import status_lines
@@ -27,13 +27,13 @@ async def test_problems_screen_shows_a_broker_that_is_catching_up_as_the_cause_o
 
 
 async def test_problems_screen_says_which_config_to_check_if_a_broker_cannot_reach_the_quorum() -> None:
-    faults = (ReadFailure(_CUT_OFF, "broker 3", "stale", NOW),)
+    faults = (ReadFailure(CUT_OFF_FAULT, "broker 3", "stale", NOW),)
     async with console(
         cluster(with_isr("orders", (1, 2)), states={3: BrokerState.FENCED}, faults=faults)
     ) as ui:
         await ui.press("5")
         assert "controller.quorum.bootstrap.servers" in ui.text
-        assert _CUT_OFF not in ui.text
+        assert CUT_OFF_FAULT not in ui.text
         await ui.press("1")
         assert ui.text.count("broker 3 cannot reach the quorum") == 2, "in the header and the health panel"
 
@@ -81,7 +81,7 @@ async def test_overview_blames_an_isolated_controller_and_not_the_brokers_that_m
         mode=Mode.ZOOKEEPER,
         quorum=None,
         controller=Controller(1, 7, "zookeeper"),
-        faults=tuple(ReadFailure(_CUT_OFF, f"broker {each}", "stale", NOW) for each in (2, 3)),
+        faults=tuple(ReadFailure(CUT_OFF_FAULT, f"broker {each}", "stale", NOW) for each in (2, 3)),
     )
     async with console(snapshot) as ui:
         await ui.press("1")
@@ -98,7 +98,7 @@ def test_isolated_controller_is_the_cause_even_if_only_one_topic_has_traffic() -
     orders = topic(
         "orders", [partition(0, (1, 2, 3), (1,)), partition(1, (2, 3, 1)), partition(2, (3, 1, 2))]
     )
-    faults = tuple(ReadFailure(_CUT_OFF, f"broker {each}", "stale", NOW) for each in (2, 3))
+    faults = tuple(ReadFailure(CUT_OFF_FAULT, f"broker {each}", "stale", NOW) for each in (2, 3))
     snapshot = replace(
         cluster(orders),
         mode=Mode.ZOOKEEPER,
@@ -119,7 +119,7 @@ def test_controller_that_cannot_connect_to_its_peers_is_the_cause_although_they_
         mode=Mode.ZOOKEEPER,
         quorum=None,
         controller=Controller(1, 7, "zookeeper"),
-        faults=tuple(ReadFailure(_CUT_OFF, f"broker {each}", "stale", NOW) for each in (2, 3)),
+        faults=tuple(ReadFailure(CUT_OFF_FAULT, f"broker {each}", "stale", NOW) for each in (2, 3)),
     )
 
     (cause,) = ProblemDetector().check(snapshot, now=NOW).counted_problems
@@ -129,6 +129,6 @@ def test_controller_that_cannot_connect_to_its_peers_is_the_cause_although_they_
 
 def test_status_fails_for_a_fenced_broker_only_if_it_serves_stale_metadata() -> None:
     fenced = cluster(with_isr("orders", (1, 2)), states={3: BrokerState.FENCED})
-    stale = replace(fenced, faults=(ReadFailure(_CUT_OFF, "broker 3", "stale", NOW),))
+    stale = replace(fenced, faults=(ReadFailure(CUT_OFF_FAULT, "broker 3", "stale", NOW),))
 
     assert (health_exit_code(fenced), health_exit_code(stale)) == (0, 1)
