@@ -71,7 +71,7 @@ def with_java_names(entries: Mapping[str, PropertyEntry], what: str) -> Mapping[
                 raise bad(name, str(error)) from None
         if (java_name := JAVA_NAMES.get(name) or FILE_PROPERTIES.get(name)) is not None:
             del java[name]
-            java.setdefault(java_name, replace(entry, _name=name))
+            java.setdefault(java_name, replace(entry, name=name))
     if _CA_LOCATION in normalized:
         java.setdefault("ssl.truststore.type", PropertyEntry("PEM", normalized[_CA_LOCATION].line))
     if HOST_CHECK in java and java[HOST_CHECK].value.lower() == "none":
@@ -128,7 +128,7 @@ def merge_sasl_credentials(entries: dict[str, PropertyEntry], bad: Callable[[str
             raise bad(f"sasl.{name}", str(error)) from None
     login = LoginModule(f"org.apache.kafka.common.security.{module}", options)
     entries["sasl.jaas.config"] = PropertyEntry(
-        format_jaas(login), password.line, _name=" and ".join(_CREDENTIAL_KEYS)
+        format_jaas(login), password.line, name=" and ".join(_CREDENTIAL_KEYS)
     )
 
 
@@ -148,5 +148,5 @@ def _merge_kerberos_settings(entries: dict[str, PropertyEntry]) -> None:
     entries["sasl.jaas.config"] = PropertyEntry(
         format_jaas(LoginModule("Krb5LoginModule", options)),
         given.line,
-        _name=KEYTAB if keytab else _PRINCIPAL,
+        name=KEYTAB if keytab else _PRINCIPAL,
     )

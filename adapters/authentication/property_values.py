@@ -81,7 +81,7 @@ class PropertyValues:
     def written_name(self, key: str) -> str:
         """Return the name under which the user set a property."""
         entry = self._entries.get(key)
-        return (entry._name if entry else "") or key
+        return (entry.name if entry else "") or key
 
     def error(self, key: str, reason: str) -> ConfigError:
         """Build a ConfigError that names the file, line and key."""

@@ -101,7 +101,7 @@ def evaluate_evidence(evidence: ChangeEvidence) -> ChangeOutcome:
 def with_outcome(error: AdapterError, message: str | None = None) -> AdapterError:
     """Return a copy of the error whose message says that the change was not applied, so the executor need not."""
     copy = with_message(error, message or str(error))
-    copy._states_outcome = True
+    copy.states_outcome = True
     return copy
 
 

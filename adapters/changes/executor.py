@@ -56,7 +56,7 @@ from ktui._adapters.client.connections.config import ConnectionConfig
 from ktui._adapters.client.connections.guarded_profiles import recognize, with_safeguards
 from ktui._adapters.client.requests.change_result import ChangeResult
 from ktui._adapters.cluster.model import ClusterSnapshot
-from ktui._adapters.common.concurrency import _in_background, gather_pair
+from ktui._adapters.common.concurrency import gather_pair, in_background
 from ktui._adapters.common.errors import (
     AdapterError,
     AuthorizationError,
@@ -352,7 +352,7 @@ class ChangeExecutor:
             raise
         except AdapterError as error:
             not_done = OPERATIONS_BY_NAME[plan.operation].not_done_text(plan.change)
-            raise (error if error._states_outcome else with_message(error, f"{not_done}: {error}")) from error
+            raise (error if error.states_outcome else with_message(error, f"{not_done}: {error}")) from error
 
     async def revert(self, applied: ChangePlan, change: Change) -> ChangeOutcome:
         """Plan and apply the change that ends a temporary change. Raises the same errors as `plan` and `apply`.
@@ -447,7 +447,7 @@ class ChangeExecutor:
             await self._check_guards(plan, typed)
             await self._recheck(plan)
             return
-        with _in_background(self._recheck(plan)) as recheck:
+        with in_background(self._recheck(plan)) as recheck:
             await self._check_guards(plan, typed)  # Its refusal takes precedence.
             await recheck
 

@@ -38,7 +38,7 @@ from ktui._adapters.client.types import TopicDescription, TopicPartition
 from ktui._adapters.cluster.model import Mode
 from ktui._adapters.cluster.topic_names import topic_name_error
 from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.concurrency import _in_background, gather_pair
+from ktui._adapters.common.concurrency import gather_pair, in_background
 from ktui._adapters.common.errors import (
     AdapterError,
     AuthorizationError,
@@ -136,7 +136,7 @@ class BrokerAdmin:
         """
         known = self.client.known_brokers()
         if self.client.pipelines_reads and 0 < len(known) <= _MAX_BROKERS_CHECKED:
-            with _in_background(read(known, None)) as early:
+            with in_background(read(known, None)) as early:
                 header = await self.client.metadata()
                 if {broker.id for broker in header.brokers} == set(known):
                     return await early

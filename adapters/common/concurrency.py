@@ -28,7 +28,7 @@ async def gather_pair(first: Awaitable[T], second: Awaitable[U]) -> tuple[T, U]:
 
 
 @contextmanager
-def _in_background(work: Awaitable[T]) -> Iterator[asyncio.Future[T]]:
+def in_background(work: Awaitable[T]) -> Iterator[asyncio.Future[T]]:
     """Start work whose result the block may need. At its end, the work is cancelled, and an error is ignored."""
     task = asyncio.ensure_future(work)
     task.add_done_callback(lambda done: done.cancelled() or done.exception())

@@ -65,18 +65,18 @@ class DecodedText:
     """
     compression: str = ""
     """The codec with which the application compressed the data, if any."""
-    _inner: DecodedText | None = field(default=None, compare=False, repr=False)
+    inner: DecodedText | None = field(default=None, compare=False, repr=False)
     """The key inside a window."""
     reader: SchemaReader | None = field(default=None, compare=False, repr=False)
-    _underlying: Callable[[], str] | None = field(default=None, compare=False, repr=False)
+    underlying: Callable[[], str] | None = field(default=None, compare=False, repr=False)
     """A function that returns the JSON without Connect's logical types and without type names, if that can differ."""
-    _is_escaped: bool = field(default=False, compare=False, repr=False)
+    is_escaped: bool = field(default=False, compare=False, repr=False)
     """True if undecoded bytes are displayed as escaped text instead of in hexadecimal."""
 
     @property
     def format_name(self) -> str:
         """Return the compression and the form, as in `gzip json`."""
-        return "binary" if self._is_escaped else f"{self.compression} {self.form}".lstrip()
+        return "binary" if self.is_escaped else f"{self.compression} {self.form}".lstrip()
 
     @property
     def is_by_schema(self) -> bool:
@@ -110,13 +110,13 @@ class SchemaReader:
     type_of: Callable[[bytes], str] = lambda _: ""
     """A function that returns a payload's type name, or an empty string if the format has no named types."""
     fingerprint: str = ""
-    _read_underlying: Callable[[bytes], str] | None = None
+    read_underlying: Callable[[bytes], str] | None = None
     """A `read` that applies no Connect logical types and adds no type names, or None if `read` does neither."""
-    _branch_names: frozenset[str] = frozenset()
+    branch_names: frozenset[str] = frozenset()
     """The names that Avro's JSON encoding would put into paths."""
-    _needles: Callable[[str], set[bytes]] = lambda _: {b""}
+    needles: Callable[[str], set[bytes]] = lambda _: {b""}
     """A function that returns byte strings of which a payload contains one if a field has the given value."""
-    _decimal_fields: frozenset[str] = frozenset()
+    decimal_fields: frozenset[str] = frozenset()
     """The names of the fields whose strings are decimals. An empty name stands for the whole payload."""
 
     def __call__(self, payload: bytes) -> str:

@@ -84,19 +84,19 @@ class FailureKind(StrEnum):
     @property
     def is_authentication(self) -> bool:
         """Return whether ktui and a running server failed to authenticate, which says nothing about its health."""
-        return not self._is_inconclusive and self not in (self.REFUSED, self.DENIED, self.UNSUPPORTED)
+        return not self.is_inconclusive and self not in (self.REFUSED, self.DENIED, self.UNSUPPORTED)
 
     @property
-    def _is_inconclusive(self) -> bool:
+    def is_inconclusive(self) -> bool:
         """Return whether the cause may lie anywhere between ktui and the server."""
-        return self._is_tunnel or self in (
+        return self.is_tunnel or self in (
             self.OTHER, self.TIMEOUT, self.CLOSED, self.NOT_TLS, self.TLS_REQUIRED, self.SASL_REQUIRED,
             self.OPEN_FILES, self.WRONG_CLUSTER, self.UNKNOWN_ADDRESS, self.ZOOKEEPER_SUSPECTED, self.WITHHELD,
             self.NOT_REFRESHED,
         )  # fmt: skip
 
     @property
-    def _is_tunnel(self) -> bool:
+    def is_tunnel(self) -> bool:
         """Return whether this is `TUNNEL` or one of its more specific kinds."""
         return self.startswith(self.TUNNEL)
 
@@ -106,7 +106,7 @@ class AdapterError(Exception):
 
     is_retriable = True
     kind = FailureKind.OTHER
-    _states_outcome = False
+    states_outcome = False
     """Whether the message already says that a change was not applied."""
 
 

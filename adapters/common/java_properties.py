@@ -42,7 +42,7 @@ class PropertyEntry:
     """The 1-based number of the line on which the entry begins."""
     path: str | None = None
     """The file that the value was read from, if the property named a file."""
-    _name: str = field(default="", kw_only=True, compare=False, repr=False)
+    name: str = field(default="", kw_only=True, compare=False, repr=False)
     """The name under which the user set the property, if it was translated to Java's."""
 
 

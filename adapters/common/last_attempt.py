@@ -18,9 +18,9 @@ _MAX_AGE_S: Final = 30 * 86_400
 class LastAttempt:
     """The last attempt at one action on one subject, if it was interrupted. All methods ignore I/O errors."""
 
-    def __init__(self, state_folder: Path, action: str, *subject: str | None) -> None:
+    def __init__(self, state_directory: Path, action: str, *subject: str | None) -> None:
         self._digest = hashlib.sha256(ascii(subject).encode()).hexdigest()[:32]
-        self._path = state_folder / "interrupted" / f"{self._digest}.{action}"
+        self._path = state_directory / "interrupted" / f"{self._digest}.{action}"
 
     def save(self, message: str) -> None:
         """Remember an interruption's message."""

@@ -57,7 +57,7 @@ class Masks:
     field may be in it.
     """
 
-    _is_for_visitor = False
+    is_for_visitor = False
     _source_headers: frozenset[str] = frozenset()
     """The names of the headers that give a record the masks of another topic."""
 
@@ -102,7 +102,7 @@ NO_MASKS: Final = Masks()
 
 def _without_branch_names(path: Sequence[PathStep], reading: DecodedText) -> list[tuple[PathStep, ...]]:
     """Return the path, and what it means if some of its steps name union branches, as in Avro's JSON encoding."""
-    names = frozenset() if reading.reader is None else reading.reader._branch_names
+    names = frozenset() if reading.reader is None else reading.reader.branch_names
     return _skip_names(tuple(path), names, names & {reading.type_name, reading.short_type})
 
 
@@ -133,14 +133,14 @@ def _mask_fields(reading: DecodedText, paths: Sequence[Sequence[PathStep]]) -> D
     except (ValueError, RecursionError):
         return _mask_whole(reading)
     shows_bytes = not is_changed and not reading.compression and reading.form not in _LOSSY_FORMS
-    return replace(reading, text=text, is_masked=is_changed, shows_bytes=shows_bytes, _underlying=None)
+    return replace(reading, text=text, is_masked=is_changed, shows_bytes=shows_bytes, underlying=None)
 
 
 def _mask_underlying(
     masked: DecodedText, reading: DecodedText, paths: Sequence[Sequence[PathStep]]
 ) -> DecodedText:
     """Also mask the JSON without logical types, so that neither form shows what the other hides."""
-    if (read := reading._underlying) is None or masked.text == MASK:
+    if (read := reading.underlying) is None or masked.text == MASK:
         return masked
 
     def underlying() -> DecodedText:
@@ -149,7 +149,7 @@ def _mask_underlying(
     # A path such as `..value` can name a part of a logical type, which is displayed as one number.
     if not all(isinstance(step, str) for path in paths for step in path):
         masked = _mask_like(masked, underlying())
-    return replace(masked, _underlying=lambda: _mask_like(underlying(), masked).text)
+    return replace(masked, underlying=lambda: _mask_like(underlying(), masked).text)
 
 
 def _mask_like(reading: DecodedText, other: DecodedText) -> DecodedText:
@@ -181,8 +181,8 @@ def _mask_whole(reading: DecodedText) -> DecodedText:
         form=TextForm.TEXT,
         is_masked=True,
         shows_bytes=False,
-        _inner=None,
-        _underlying=None,
+        inner=None,
+        underlying=None,
     )
 
 

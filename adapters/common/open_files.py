@@ -29,6 +29,6 @@ def raise_open_file_limit() -> int:
     return soft
 
 
-def _is_out_of_files(error: BaseException) -> bool:
+def is_out_of_files(error: BaseException) -> bool:
     """Return whether an error means that the process or the system has no file descriptor left."""
     return isinstance(error, OSError) and error.errno in (errno.EMFILE, errno.ENFILE)

@@ -15,7 +15,7 @@ HIDDEN: Final = DecodedText(MASK, TextForm.TEXT, is_masked=True, shows_bytes=Fal
 class VisitorMasks(DeadLetterMasks):
     """Masks that say nothing about data that is hidden whole. Even a schema ID in an error is four of its bytes."""
 
-    _is_for_visitor = True
+    is_for_visitor = True
 
     def apply(
         self,

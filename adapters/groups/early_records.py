@@ -10,7 +10,7 @@ from ktui._adapters.client.client import KafkaClient, LinkPool
 from ktui._adapters.client.connections.bursts import burst
 from ktui._adapters.client.connections.link_pool import FetchLinks
 from ktui._adapters.cluster.topics import TopicMap
-from ktui._adapters.common.concurrency import _in_background
+from ktui._adapters.common.concurrency import in_background
 from ktui._adapters.groups.log_offsets import (
     LeaderRanges,
     Parts,
@@ -50,9 +50,9 @@ class EarlyRecords(ExitStack):
             return await fetch_ranges(self._pool, leader, parts)
         # The fetch goes last: it sees every record below the end offsets, and a quota cannot hold those up.
         with burst():
-            ranges = self.enter_context(_in_background(fetch_ranges(FetchLinks(self._pool), leader, parts)))
+            ranges = self.enter_context(in_background(fetch_ranges(FetchLinks(self._pool), leader, parts)))
         fetch = read_first_records(self._client, topics, positions, is_pipelined=True)
-        self._fetches[leader] = self.enter_context(_in_background(fetch))
+        self._fetches[leader] = self.enter_context(in_background(fetch))
         return await ranges
 
     async def read(self, topics: TopicMap, leader: int, positions: set[PartitionOffset]) -> FirstRecords:

@@ -15,7 +15,7 @@ from ktui._adapters.client.protocol.topic_settings import TOPIC_NAMES
 from ktui._adapters.client.requests.topic_settings import fetch_topic_settings
 from ktui._adapters.cluster.model import BrokerState, ClusterSnapshot, ReadFailure
 from ktui._adapters.cluster.topics import TopicSettings
-from ktui._adapters.common.concurrency import _in_background, gather_all, gather_pair
+from ktui._adapters.common.concurrency import gather_all, gather_pair, in_background
 from ktui._adapters.common.errors import AdapterError, NoResponseError, NotSupportedError, RequestError
 from ktui._adapters.common.steps import run_steps_sync
 from ktui._adapters.groups.availability import OFFLINE_FAILURE_KEY, Availability
@@ -164,7 +164,7 @@ class GroupReader(GroupLister):
         if names := frozenset(self._prefetch.topics):
             self._early_settings = (
                 names,
-                self._prefetch.enter_context(_in_background(self._read_settings(names))),
+                self._prefetch.enter_context(in_background(self._read_settings(names))),
             )
 
     async def _read_settings(self, names: Collection[str]) -> Mapping[str, TopicSettings]:

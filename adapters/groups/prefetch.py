@@ -17,7 +17,7 @@ from ktui._adapters.client.retries import RetryPolicy
 from ktui._adapters.cluster.model import BrokerState, ClusterSnapshot
 from ktui._adapters.cluster.partitions import NO_LEADER, Column, column
 from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.concurrency import _in_background
+from ktui._adapters.common.concurrency import in_background
 from ktui._adapters.groups.history.offsets_topic import OFFSETS, partition_of
 from ktui._adapters.groups.model import GroupListing
 from ktui._adapters.groups.requests.list_groups import list_groups
@@ -37,10 +37,10 @@ class GroupPrefetch(ExitStack):
     def start(self, snapshot: ClusterSnapshot, names: Iterable[str]) -> None:
         """Start to look up the topics of the named groups, and to list the groups of every broker."""
         for coordinator, groups in _by_coordinator(snapshot, names).items():
-            self.enter_context(_in_background(self._find_topics(coordinator, groups)))
+            self.enter_context(in_background(self._find_topics(coordinator, groups)))
         for broker in snapshot.brokers:
             if broker.state is BrokerState.UP:
-                listing = self.enter_context(_in_background(self.listing(broker.id)))
+                listing = self.enter_context(in_background(self.listing(broker.id)))
                 self._listings[broker.id, self._pool.address_of(broker.id)] = listing
 
     def listing(self, broker: int) -> Awaitable[tuple[GroupListing, ...]]:

@@ -37,7 +37,7 @@ from ktui._adapters.cluster.model import (
 from ktui._adapters.cluster.problems.brokers import check_cluster_mismatch
 from ktui._adapters.cluster.problems.node_states import without_down_controller
 from ktui._adapters.cluster.served_topics import ServedTopics
-from ktui._adapters.common.concurrency import _in_background
+from ktui._adapters.common.concurrency import in_background
 from ktui._adapters.common.errors import (
     AdapterError,
     ConnectError,
@@ -217,7 +217,7 @@ class OpenCluster:
         Return None near the cluster, where that saves nothing. In ZooKeeper mode, a read that has to be repeated
         could block one more broker, so the result is None too.
         """
-        with _in_background(self.poll_state.is_oriented.wait()) as oriented:
+        with in_background(self.poll_state.is_oriented.wait()) as oriented:
             await asyncio.wait((complete, oriented), return_when=asyncio.FIRST_COMPLETED)
         snapshot = self.newest()
         return snapshot if snapshot.mode is Mode.KRAFT and self.pool.pipelines_reads else None
@@ -442,7 +442,7 @@ class OpenCluster:
         try:
             async with network_timeout(self.target.timeout_s + GRACE_S, self.pool.network):
                 # The publisher would report the brokers only with its next batch.
-                with _in_background(self.poll_state.is_oriented.wait()) as oriented:
+                with in_background(self.poll_state.is_oriented.wait()) as oriented:
                     while not self._has_basic_metadata(with_names=with_names):
                         self._raise_if_failed()
                         await self._wait_for_change(oriented)

@@ -386,7 +386,7 @@ class SnapshotReducer:
             return False
         kind = self._sources.faults[(SourceName.POLL, *NO_BROKER)].kind
         was_down = before.is_unanswered and all(each.state is BrokerState.MISSING for each in before.brokers)
-        return was_down or kind is None or not kind._is_inconclusive
+        return was_down or kind is None or not kind.is_inconclusive
 
     def _resolve_controller(self, mode: Mode, brokers: Sequence[Broker], seen_at: float) -> _ControllerReport:
         """Return the active controller, the reason if it is unknown, and whether there is known to be none."""

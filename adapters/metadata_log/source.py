@@ -15,7 +15,7 @@ from ktui._adapters.client.protocol.error_codes import ErrorCode
 from ktui._adapters.cluster.events import ClusterEvent, SourceName, SourceState, Stamp, TopicsReplaced
 from ktui._adapters.cluster.model import Mode
 from ktui._adapters.cluster.source import EventSink
-from ktui._adapters.common.concurrency import _in_background
+from ktui._adapters.common.concurrency import in_background
 from ktui._adapters.common.errors import AdapterError, AuthorizationError, NotSupportedError, RequestError
 from ktui._adapters.common.gc_tuning import freeze_loaded_objects
 from ktui._adapters.metadata_log.controllers import ControllerDirectory
@@ -75,7 +75,7 @@ class MetadataLogSource:
     async def run(self, sink: EventSink) -> None:
         """Load and follow the log, passing its events to `sink` and retrying after failures, until cancelled."""
         self._sink = sink
-        with _in_background(self._fall_back_if_silent()), _in_background(self._fall_back_if_behind()):
+        with in_background(self._fall_back_if_silent()), in_background(self._fall_back_if_behind()):
             await self._read_forever()
 
     async def _fall_back_if_silent(self) -> None:

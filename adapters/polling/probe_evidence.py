@@ -34,7 +34,7 @@ def evidence_of(error: AdapterError) -> Evidence:
     """Return what an error shows about the node."""
     if error.kind in (FailureKind.OPEN_FILES, FailureKind.WRONG_CLUSTER, FailureKind.UNKNOWN_ADDRESS):
         return Evidence.NOTHING
-    if error.kind._is_tunnel:
+    if error.kind.is_tunnel:
         return Evidence.NO_ROUTE
     if not isinstance(error, ConnectError):
         return Evidence.SILENCE if isinstance(error, NoResponseError) else Evidence.RESPONSE

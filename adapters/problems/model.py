@@ -286,7 +286,7 @@ class Problem:
     @property
     def may_be_network(self) -> bool:
         """Return whether the cluster is unreachable without evidence that its brokers are stopped."""
-        return self.failure is not None and self.failure._is_inconclusive
+        return self.failure is not None and self.failure.is_inconclusive
 
     @property
     def affects_health(self) -> bool:

@@ -82,7 +82,7 @@ def _stored_kind(value: str) -> FailureKind:
     The later kinds only choose retries and advice, which a replay does not need.
     """
     kind = FailureKind(value) if value in tuple(FailureKind) else FailureKind.OTHER
-    return FailureKind.OTHER if kind._is_inconclusive and kind is not FailureKind.TIMEOUT else kind
+    return FailureKind.OTHER if kind.is_inconclusive and kind is not FailureKind.TIMEOUT else kind
 
 
 def _identity(value: Any) -> Any:

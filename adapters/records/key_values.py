@@ -37,19 +37,19 @@ def parse_key(text: str) -> object:
 
 def key_value(reading: DecodedText) -> object:
     """Return the value of a decoded key, without its window."""
-    reading = reading._inner or reading
+    reading = reading.inner or reading
     is_text = reading.form is TextForm.TEXT and not reading.text.startswith(STRUCT)
     return reading.text if is_text else parse_key(reading.text)
 
 
 def with_decimals(value: object, reading: DecodedText, name: str = "") -> object:
     """Return a key's value with numbers in place of the strings that its schema calls decimals."""
-    reader = (reading._inner or reading).reader
-    if reader is None or not reader._decimal_fields:
+    reader = (reading.inner or reading).reader
+    if reader is None or not reader.decimal_fields:
         return value
     if isinstance(value, dict):
         return {field: with_decimals(inner, reading, field) for field, inner in value.items()}
-    is_decimal = name in reader._decimal_fields and as_number(value) is not None
+    is_decimal = name in reader.decimal_fields and as_number(value) is not None
     return ExactFloat(str(value)) if is_decimal else value
 
 

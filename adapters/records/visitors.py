@@ -16,7 +16,7 @@ from ktui._adapters.records.record import Headers
 
 def is_withheld(masks: Masks, topic: str, part: RecordPart, headers: Headers = ()) -> bool:
     """Return whether a visitor's masks forbid comparing the stored bytes of a key or value."""
-    return masks._is_for_visitor and bool(masks.rules_for(topic, part, headers))
+    return masks.is_for_visitor and bool(masks.rules_for(topic, part, headers))
 
 
 def key_refusal(masks: Masks, topic: str, headers: Headers = ()) -> str | None:

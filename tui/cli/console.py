@@ -210,7 +210,7 @@ def _build_settings(target: ConnectionConfig, name: str, config: Config, lock: W
         connection_words=_connection_args(target),
         keymap=config.keymap,
         mask_rules=target.mask_rules,
-        _is_for_visitor=target.visitor_masks is not None,
+        is_for_visitor=target.visitor_masks is not None,
         schema_registry=target.schema_registry,
         registry_trust=target.trust(target.schema_registry),
         schema_files=target.schema_files,

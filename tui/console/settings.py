@@ -59,7 +59,7 @@ class ConsoleSettings:
     """The user's custom keys, by command name."""
     mask_rules: tuple[MaskRule, ...] = ()
     """The rules for the parts of records that must not be shown, copied or exported."""
-    _is_for_visitor: bool = field(default=False, kw_only=True, repr=False)
+    is_for_visitor: bool = field(default=False, kw_only=True, repr=False)
     schema_registry: str | None = None
     """The Schema Registry URL, or None to read records without a registry."""
     registry_trust: TlsSettings | None = None

@@ -56,7 +56,7 @@ def parse_client_security(
             str(table.resolve_path(written)) if name in FILE_PROPERTIES and isinstance(written, str) else None
         )
         entries[java_name] = as_written[name] = PropertyEntry(
-            value, find_setting_line(table.text, (*table.path, name)) or 0, path, _name=name
+            value, find_setting_line(table.text, (*table.path, name)) or 0, path, name=name
         )
         if name == "ssl.ca.location":
             entries["ssl.truststore.type"] = PropertyEntry("PEM", entries[java_name].line)

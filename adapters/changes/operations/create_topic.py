@@ -44,7 +44,7 @@ from ktui._adapters.client.requests.change_result import ChangeResult
 from ktui._adapters.client.types import TopicDescription
 from ktui._adapters.cluster.min_isr import min_isr_strictness
 from ktui._adapters.cluster.model import ClusterSnapshot, Mode
-from ktui._adapters.common.concurrency import _in_background, gather_pair
+from ktui._adapters.common.concurrency import gather_pair, in_background
 from ktui._adapters.common.errors import AuthorizationError, RequestError
 from ktui._adapters.common.formats import counted
 from ktui._adapters.common.request_errors import kafka_error
@@ -97,7 +97,7 @@ class CreateTopicOperation(Operation[CreateTopic]):
         return ("kafka-topics.sh", "--create", "--topic", change.name, *topic_spec_args(change))
 
     async def plan(self, context: PlanContext, change: CreateTopic) -> PlanDraft:
-        with _in_background(_read_defaults_and_warnings(context, change)) as reading:
+        with in_background(_read_defaults_and_warnings(context, change)) as reading:
             await self.recheck(context.admin, change)
             collision = find_name_collision(context.snapshot, change.name)
             if collision is not None:

@@ -37,7 +37,7 @@ from ktui._adapters.client.protocol.acl_operation import AclOperation
 from ktui._adapters.client.protocol.error_codes import ErrorCode
 from ktui._adapters.client.protocol.topic_settings import topic_settings
 from ktui._adapters.client.types import TopicDescription
-from ktui._adapters.common.concurrency import _in_background
+from ktui._adapters.common.concurrency import in_background
 from ktui._adapters.common.errors import (
     AdapterError,
     AuthorizationError,
@@ -316,7 +316,7 @@ def starting_writer(admin: AdminClient, plan: ChangePlan) -> Iterator[ChangePlan
     if plan.refusals or not admin.client.pipelines_reads:
         yield plan
         return
-    with _in_background(start()) as started:
+    with in_background(start()) as started:
         yield replace(plan, change=replace(change, writer=started))
 
 

@@ -22,7 +22,7 @@ from ktui._adapters.client.requests.metadata.decoder import NamedMetadata
 from ktui._adapters.client.requests.metadata.named import read_named_metadata
 from ktui._adapters.cluster.topic_names import topic_name_error
 from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.concurrency import _in_background
+from ktui._adapters.common.concurrency import in_background
 from ktui._adapters.common.errors import AdapterError
 
 T = TypeVar("T")
@@ -235,7 +235,7 @@ async def read_confirmed(
     # Old brokers create an internal topic when a request names it.
     sample = [name for name in names if topic_name_error(name) is None and not name.startswith("__")]
     confirmation = None
-    with _in_background(MetadataCheck(pool, sample[:MAX_TOPICS], timeout_s=timeout_s).run()) as check:
+    with in_background(MetadataCheck(pool, sample[:MAX_TOPICS], timeout_s=timeout_s).run()) as check:
         result = await read()
         with suppress(AdapterError):
             confirmation = await check

@@ -19,7 +19,7 @@ from ktui._adapters.authentication.security import (
     Security,
 )
 from ktui._adapters.common.errors import AdapterError, ConnectError, ConnectStep, FailureKind
-from ktui._adapters.common.open_files import TOO_MANY_OPEN_FILES, _is_out_of_files
+from ktui._adapters.common.open_files import TOO_MANY_OPEN_FILES, is_out_of_files
 from ktui._adapters.common.password_hints import describe_stray_whitespace
 from ktui._adapters.common.text_only_failures import reports_step
 from ktui._adapters.tunnels.tunnel import TunnelError
@@ -86,7 +86,7 @@ def describe_connect_error(
         return ConnectStep.CONNECT, str(error)
     if isinstance(error, ssl.SSLError):
         return ConnectStep.TLS, _describe_tls_error(error, security)
-    if _is_out_of_files(error):
+    if is_out_of_files(error):
         return ConnectStep.CONNECT, TOO_MANY_OPEN_FILES
     if step is ConnectStep.NAME:
         return step, _describe_dns_error(error)
@@ -113,7 +113,7 @@ def classify_connect_error(error: BaseException, step: ConnectStep, security: Se
     """Return the kind of a network, tunnel or TLS error."""
     if isinstance(error, TunnelError):
         return error.kind
-    if _is_out_of_files(error):
+    if is_out_of_files(error):
         return FailureKind.OPEN_FILES
     if isinstance(error, ConnectionRefusedError):
         return FailureKind.REFUSED

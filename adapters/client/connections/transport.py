@@ -230,7 +230,7 @@ class Transport(AIOKafkaConnection):  # type: ignore[misc]
     def closing_kind(self, cause: BaseException) -> FailureKind:
         """Return the kind that goes with `closing_reason`."""
         cause = self._closing_cause(cause)
-        if isinstance(cause, TunnelError) and cause.kind._is_tunnel:
+        if isinstance(cause, TunnelError) and cause.kind.is_tunnel:
             return cause.kind
         needs_sasl = may_require_sasl(cause, self._connector.security, is_first=self._is_unproven)
         return FailureKind.SASL_REQUIRED if needs_sasl else FailureKind.OTHER

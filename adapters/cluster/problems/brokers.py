@@ -107,7 +107,7 @@ def check_cluster_unreachable(snapshot: ClusterSnapshot) -> Iterator[Problem]:
     ):
         return  # with no address to query, the registrations show whether any broker is up
     # While the network may be the cause, other clients may be unaffected.
-    offline = 0 if kind is not None and kind._is_inconclusive else snapshot.topics.partition_count
+    offline = 0 if kind is not None and kind.is_inconclusive else snapshot.topics.partition_count
     effect = ProblemImpact(offline=offline, count=len(snapshot.brokers) or None)
     if snapshot.has_bootstrap_failed:
         health = snapshot.topics.health  # from ZooKeeper

@@ -98,10 +98,10 @@ def create_reader(schema: Schema) -> SchemaReader:
         partial(_read, displayed),
         type_of,
         _fingerprint(parsed, named),
-        _read_underlying=partial(_read, parsed) if is_annotated else None,
-        _branch_names=avro_types.branch_names(nodes),
-        _needles=partial(avro_types.value_needles, nodes),
-        _decimal_fields=avro_types.decimal_fields(displayed, nodes),
+        read_underlying=partial(_read, parsed) if is_annotated else None,
+        branch_names=avro_types.branch_names(nodes),
+        needles=partial(avro_types.value_needles, nodes),
+        decimal_fields=avro_types.decimal_fields(displayed, nodes),
     )
 
 

@@ -76,7 +76,7 @@ def read_in_notation(key: bytes, *, is_escaped: bool) -> DecodedText:
     if not is_escaped:
         return _read_hex(key)
     text = _NEEDS_CARE.sub(_escape, key.decode("utf-8", "surrogateescape"))
-    return DecodedText(text, TextForm.HEX, _is_escaped=True)
+    return DecodedText(text, TextForm.HEX, is_escaped=True)
 
 
 def _read_hex(key: bytes) -> DecodedText:
@@ -98,13 +98,13 @@ def unescape(printed: bytes) -> bytes:
 
 def is_undecoded(reading: DecodedText) -> bool:
     """Return whether a key, or the key in a window, is displayed as bytes although the user did not ask for that."""
-    inner = reading._inner or reading
-    return inner.form is TextForm.HEX and (inner._is_escaped or inner.text.startswith("0x"))
+    inner = reading.inner or reading
+    return inner.form is TextForm.HEX and (inner.is_escaped or inner.text.startswith("0x"))
 
 
 def in_hex(reading: DecodedText, key: bytes) -> DecodedText:
     """Return an escaped key in hexadecimal, as exports have it, and any other reading unchanged."""
-    if not (reading._inner or reading)._is_escaped or not reading.shows_bytes:
+    if not (reading.inner or reading).is_escaped or not reading.shows_bytes:
         return reading
-    window = split_window(key, is_stated=True) if reading._inner else None
+    window = split_window(key, is_stated=True) if reading.inner else None
     return replace(window.around(_read_hex(window.key)) if window else _read_hex(key), note=reading.note)

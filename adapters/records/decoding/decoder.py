@@ -286,7 +286,7 @@ class Decoder:
         if reference is None or isinstance(reference.schema, SchemaFile):
             return None
         # What looks like an ID can be four bytes of a masked number.
-        is_withheld = self._masks._is_for_visitor and self.is_masked(record.topic, part, record.headers)
+        is_withheld = self._masks.is_for_visitor and self.is_masked(record.topic, part, record.headers)
         if is_withheld and self.read_part(record, part).text == MASK:
             return None
         return reference.schema.number if isinstance(reference.schema, SubjectSchemaId) else reference.schema
@@ -415,7 +415,7 @@ class Decoder:
                     type_name=read.type_of(content),
                     fingerprint=read.fingerprint,
                     reader=read,
-                    _underlying=partial(read._read_underlying, content) if read._read_underlying else None,
+                    underlying=partial(read.read_underlying, content) if read.read_underlying else None,
                 )
             except _decode_errors(form) as error:
                 errors.append(_summarize_error(error))

@@ -22,10 +22,10 @@ from ktui._adapters.records.key_values import text_needle
 def create_json_reader(schema: Schema) -> SchemaReader:
     """Create a reader that raises ValueError or RecursionError for invalid JSON."""
     if (types := connect_schema(schema)) is None:
-        return SchemaReader(_read_json, _needles=lambda value: {text_needle(value)})
+        return SchemaReader(_read_json, needles=lambda value: {text_needle(value)})
     return SchemaReader(
         lambda payload: dump_exact_json(convert(parse_json_last_wins(payload.decode()), types, read_logical)),
-        _read_underlying=_read_json,
+        read_underlying=_read_json,
     )
 
 

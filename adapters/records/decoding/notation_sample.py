@@ -48,21 +48,21 @@ class NotationSample:
 
     def apply(self, reading: DecodedText, key: bytes, is_hash: Callable[[bytes], bool]) -> DecodedText:
         """Return a detected key in the topic's notation. A key that was decoded stays as it is."""
-        inner = reading._inner or reading
+        inner = reading.inner or reading
         has_text = self.printable >= _MIN_PRINTABLE_SHARE * len(self.keys)
         if not (is_undecoded(inner) or (has_text and inner.form in _SCALAR_FORMS and not inner.is_by_schema)):
             return reading
-        window = split_window(key, is_stated=True) if reading._inner else None
+        window = split_window(key, is_stated=True) if reading.inner else None
         own = window.key if window else key
         if inner.form in _SCALAR_FORMS:
             if not is_mostly_printable(own, is_among_text=True):
                 return reading
             is_escaped = True
         elif has_text:
-            is_escaped = inner._is_escaped or not is_hash(own)
+            is_escaped = inner.is_escaped or not is_hash(own)
         else:
-            is_escaped = inner._is_escaped and has_certain_word(own)
-        if is_escaped == inner._is_escaped:
+            is_escaped = inner.is_escaped and has_certain_word(own)
+        if is_escaped == inner.is_escaped:
             return reading
         chosen = read_in_notation(own, is_escaped=is_escaped)
         return replace(window.around(chosen) if window else chosen, note=reading.note)

@@ -102,7 +102,7 @@ def _with_connect_types(reader: SchemaReader, messages: Iterable[Any]) -> Schema
         content = json.loads(reader(payload))
         return dump_exact_json(convert(content, types.get(reader.type_of(payload)), read_logical))
 
-    return replace(reader, read=read, _read_underlying=reader.read) if any(types.values()) else reader
+    return replace(reader, read=read, read_underlying=reader.read) if any(types.values()) else reader
 
 
 def find_message(file: Any, name: str | None) -> tuple[tuple[int, ...], Any]:

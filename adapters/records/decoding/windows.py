@@ -27,7 +27,7 @@ class Window(NamedTuple):
         )
         window = "/".join(time.removesuffix("+00:00").removesuffix(".000") + "Z" for time in times)
         return DecodedText(
-            f"{inner.text}@{window}", TextForm.WINDOWED, inner.note, schema=inner.schema, _inner=inner
+            f"{inner.text}@{window}", TextForm.WINDOWED, inner.note, schema=inner.schema, inner=inner
         )
 
 

@@ -111,7 +111,7 @@ def create_encoder(schema: Schema) -> Encoder:
     if types is None:
         return Encoder(encode, reader=SchemaReader(read))
     return Encoder(
-        encode, reader=SchemaReader(lambda payload: displayed(read(payload).encode()), _read_underlying=read)
+        encode, reader=SchemaReader(lambda payload: displayed(read(payload).encode()), read_underlying=read)
     )
 
 

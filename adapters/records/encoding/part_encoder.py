@@ -135,7 +135,7 @@ class PartEncoder:
         else:
             payloads = _candidate_payloads(data, part, headers, has_path=bool(self.encoder.path))
         # Older exports have the underlying values.
-        for payload, read in product(payloads, filter(None, (reader.read, reader._read_underlying))):
+        for payload, read in product(payloads, filter(None, (reader.read, reader.read_underlying))):
             try:
                 original = parse_json_last_wins(read(self.encoder.path + payload))
             except Exception:  # noqa: BLE001 - each library has errors of its own for bytes that do not fit

@@ -482,13 +482,13 @@ def holds_for_key(condition: Condition, key: bytes, reading: DecodedText) -> boo
     if type(condition) is AnyContains and condition.part == _encode_displayed(reading.short_type):
         return True
     texts = _notations(condition, key, reading) if is_undecoded(reading) else displayed_spellings(reading)
-    texts += _stored_numbers(condition, reading._inner or reading)
+    texts += _stored_numbers(condition, reading.inner or reading)
     return any(condition.holds(PartialRecord(_encode_displayed(text))) for text in texts)
 
 
 def _notations(condition: Condition, key: bytes, reading: DecodedText) -> list[str]:
     """Return the texts to search for an undecoded key. Its notation counts only if the condition uses it too."""
-    window = reading.text.removeprefix((reading._inner or reading).text)
+    window = reading.text.removeprefix((reading.inner or reading).text)
     if not uses_byte_notation(condition):
         return [window] if window else []
     texts = [reading.text, in_hex(reading, key).text]
@@ -498,9 +498,9 @@ def _notations(condition: Condition, key: bytes, reading: DecodedText) -> list[s
 def _stored_numbers(condition: Condition, reading: DecodedText) -> list[str]:
     """Return the JSON with the numbers behind dates, unless the condition has only a part of such a number."""
     # Decoding again is slow, and a logical type hides only numbers.
-    if reading._underlying is None or not (text := b"".join(condition.needles)) or text.isalpha():
+    if reading.underlying is None or not (text := b"".join(condition.needles)) or text.isalpha():
         return []
-    stored = reading._underlying()
+    stored = reading.underlying()
     return [stored] if whole_number_pattern(text).search(_encode_displayed(stored)) else []
 
 
@@ -515,8 +515,8 @@ def holds_for_value(condition: Condition, reading: DecodedText) -> bool:
         texts.append(reading.text.removesuffix(".0"))
     if reading.type_name:
         texts.append(f"{reading.short_type} {reading.text}")
-    if reading._underlying is not None and isinstance(condition, ValueIs):
-        texts.append(reading._underlying())
+    if reading.underlying is not None and isinstance(condition, ValueIs):
+        texts.append(reading.underlying())
     else:
         texts += _stored_numbers(condition, reading)
     return any(condition.holds(PartialRecord(None, _encode_displayed(text))) for text in texts)

@@ -38,8 +38,8 @@ _ESCAPE: Final = re.compile(r"\\(?:x[0-9a-f]{2}|u[0-9a-f]{4}|U00(?:0[0-9a-f]|10)
 def spellings(reading: DecodedText) -> list[str]:
     """Return the texts that find a key: as displayed, without its window, and as the value of its only field."""
     texts = displayed_spellings(reading)
-    inner = reading._inner or reading
-    return texts if inner._underlying is None else list(dict.fromkeys(texts + spellings(_underlying(inner))))
+    inner = reading.inner or reading
+    return texts if inner.underlying is None else list(dict.fromkeys(texts + spellings(_underlying(inner))))
 
 
 def displayed_spellings(reading: DecodedText) -> list[str]:
@@ -48,7 +48,7 @@ def displayed_spellings(reading: DecodedText) -> list[str]:
     if reading.form in (TextForm.INT32, TextForm.INT64, TextForm.UUID, TextForm.HEX):
         return texts
     if reading.form is TextForm.WINDOWED:
-        inner = reading._inner or DecodedText(reading.text.rpartition("@")[0], TextForm.JSON)
+        inner = reading.inner or DecodedText(reading.text.rpartition("@")[0], TextForm.JSON)
         return [*texts, *displayed_spellings(inner)]
     content = key_value(reading)
     if isinstance(content, dict):
@@ -125,19 +125,19 @@ class TypedKey:
         """Return whether a stored key, which is displayed as `reading`, is this key or has all of its fields."""
         if not self.texts.isdisjoint(spellings(reading)):
             return True
-        if self._window and not (reading._inner and reading.text.endswith(self._window)):
+        if self._window and not (reading.inner and reading.text.endswith(self._window)):
             return False
-        if reading._inner and (window := split_window(data, is_stated=True)):
-            data, reading = window.key, reading._inner
+        if reading.inner and (window := split_window(data, is_stated=True)):
+            data, reading = window.key, reading.inner
         if self._type_name not in ("", reading.short_type):
             return False
         # A sample can be too small to show that eight bytes are a Long.
         if data in (self.encodings.get(reading.form), self.encodings.get(TextForm.INT64)):
             return True
-        if reading._is_escaped:
+        if reading.is_escaped:
             return data in self.encodings.values()
         return self._selects(reading) or (
-            reading._underlying is not None and self._selects(_underlying(reading))
+            reading.underlying is not None and self._selects(_underlying(reading))
         )
 
     def _selects(self, reading: DecodedText) -> bool:
@@ -159,8 +159,8 @@ class TypedKey:
             return not is_binary_key(data) and (
                 not isinstance(self._value, dict) or data[:1] == self.typed[:1]
             )
-        inner, stored = reading._inner or reading, key_value(reading)
-        if inner._is_escaped:
+        inner, stored = reading.inner or reading, key_value(reading)
+        if inner.is_escaped:
             return self._has_escapes or self._body.startswith("0x")
         if inner.form is TextForm.HEX:
             return len(self.encodings.get(inner.form, b"")) == len(inner.text) // 2 - 1
@@ -187,8 +187,8 @@ def _sorted_json(content: object) -> str:
 
 
 def _underlying(reading: DecodedText) -> DecodedText:
-    assert reading._underlying is not None
-    return replace(reading, text=reading._underlying(), _underlying=None)
+    assert reading.underlying is not None
+    return replace(reading, text=reading.underlying(), underlying=None)
 
 
 def _unescape(escape: re.Match[str]) -> str:

@@ -75,12 +75,12 @@ class FieldTest:
         self._has_type_name |= bool(reading.type_name)
         if reading.type_name and self._path.steps == (TYPE_FIELD,):
             return [{TYPE_FIELD: name} for name in (reading.type_name, reading.short_type)]
-        if reading._underlying is None:
+        if reading.underlying is None:
             return documents
         found = self._select(documents[0])
         if found and not self._needs_stored_number(found, documents[0]):
             return documents
-        return [*documents, try_parse_json(reading._underlying())]
+        return [*documents, try_parse_json(reading.underlying())]
 
     def _with_stored_payload(self, documents: list[object]) -> list[object]:
         """Add the payload of a Connect envelope, which is the last document, if its raw numbers are needed."""

@@ -96,9 +96,9 @@ class HexDigits:
             return False
         if self._is_hex_format:
             return True
-        if reading is not None and reading._inner and (window := split_window(key, is_stated=True)):
-            return self.occur_in(window.key) and self.apply_to(window.key, reading._inner)
+        if reading is not None and reading.inner and (window := split_window(key, is_stated=True)):
+            return self.occur_in(window.key) and self.apply_to(window.key, reading.inner)
         if self._is_explicit:
             return not is_text(key)
         is_bytes = reading is not None and reading.form in (TextForm.HEX, TextForm.UUID) and not is_text(key)
-        return is_bytes and (self.is_asked or not (reading and reading._is_escaped))
+        return is_bytes and (self.is_asked or not (reading and reading.is_escaped))

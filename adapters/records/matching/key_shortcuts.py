@@ -20,11 +20,11 @@ class KeyShortcuts:
         self._avro: dict[bytes, DecodedText] = {}
 
     def learn(self, key: bytes, reading: DecodedText) -> None:
-        if reading.note or reading._inner or len(self._undecoded) + len(self._avro) >= _MAX_REMEMBERED:
+        if reading.note or reading.inner or len(self._undecoded) + len(self._avro) >= _MAX_REMEMBERED:
             return
         if is_undecoded(reading) and len(key) not in SCALAR_SIZES and key[0] < 0x20:
             self._undecoded.add(_shape(key))
-        elif reading.form is TextForm.AVRO and has_schema_prefix(key) and reading._underlying is None:
+        elif reading.form is TextForm.AVRO and has_schema_prefix(key) and reading.underlying is None:
             self._avro[key[:PREFIX]] = reading
 
     def is_undecoded(self, key: bytes) -> bool:

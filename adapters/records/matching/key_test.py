@@ -126,7 +126,7 @@ class KeyTest:
         if (reading := self._keys.read(record)) is not None:
             self._learn_shortcut(record, key, reading)
             if has_schema_prefix(key) and not _has_id_header(record):
-                self._learn_needles(key[:PREFIX], reading._inner or reading)
+                self._learn_needles(key[:PREFIX], reading.inner or reading)
         if self._field is not None:
             is_match = self._field.holds_for_key(key, reading)
             self._fits = self._field.fits
@@ -196,7 +196,7 @@ class KeyTest:
         return wrapped.needles_for(first_key)
 
     def _is_hash(self, key: bytes, reading: DecodedText | None) -> bool:
-        is_detected = self._keys.form is DataFormat.AUTO and reading is not None and not reading._is_escaped
+        is_detected = self._keys.form is DataFormat.AUTO and reading is not None and not reading.is_escaped
         return is_detected and not (reading and reading.is_json) and self._keys._sample.is_hash(key)
 
     def _is_avro_by_file(self, record: c.RecordContents) -> bool:
@@ -231,7 +231,7 @@ class KeyTest:
             others = set(
                 filter(None, (typed.encodings.get(TextForm.INT64), typed._printed_bytes) if typed else ())
             )
-            self._needles[prefix] = [reading.reader._needles(value) | others for value in self._values]
+            self._needles[prefix] = [reading.reader.needles(value) | others for value in self._values]
 
     def _cannot_match(self, key: bytes) -> bool:
         """Return True if the key's bytes lack one of the typed values, which is much faster than decoding them."""

@@ -88,7 +88,7 @@ class PartReader:
             if self.form is not DataFormat.TEXT and (payload := unwrap_envelope(reading)) is not reading:
                 self.envelope, reading = reading.text, payload
                 if self.part is RecordPart.KEY and LOGICAL_NAME.search(data):
-                    reading = replace(payload, _underlying=partial(_stored_payload, self.envelope))
+                    reading = replace(payload, underlying=partial(_stored_payload, self.envelope))
             self._add_form(data, reading)
         self._last = record, reading
         return reading
@@ -110,7 +110,7 @@ class PartReader:
         return True
 
     def _add_form(self, data: bytes, reading: DecodedText) -> None:
-        inner = reading._inner or reading
+        inner = reading.inner or reading
         if inner is not reading:
             self.forms.add(reading.form)
         if inner.compression:
@@ -182,7 +182,7 @@ class PartReader:
 
     def _check(self, data: bytes, reading: DecodedText | None, *, has_header: bool) -> None:
         """Note data whose reading, or lack of one, may hide what the filter searches for."""
-        inner = None if reading is None else reading._inner or reading
+        inner = None if reading is None else reading.inner or reading
         if inner is not None and inner.is_by_schema:
             return
         if not has_header and (inner or self.form is DataFormat.TEXT) and self._sample.is_hash(data):

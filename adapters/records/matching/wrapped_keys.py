@@ -48,8 +48,8 @@ class WrappedKey:
 
     def is_in(self, key: bytes, reading: DecodedText | None) -> bool:
         """Return whether a stored key, which is displayed as `reading`, contains the typed key."""
-        if reading is not None and reading._inner and (window := split_window(key, is_stated=True)):
-            key, reading = window.key, reading._inner
+        if reading is not None and reading.inner and (window := split_window(key, is_stated=True)):
+            key, reading = window.key, reading.inner
         is_decoded = reading is not None and (reading.is_json or reading.compression)
         if not is_decoded and is_binary_key(key):
             return self._is_in_binary(key) and not _is_small_number(key)

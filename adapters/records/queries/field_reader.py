@@ -140,7 +140,7 @@ class FieldReader:
         if reading.shows_bytes and (is_undecoded or is_guess):
             return _bytes_value(data, is_value=is_value)
         value = select(_WHOLE, parse_document(as_json(in_hex(reading, data))))
-        if reading._is_escaped and isinstance(value, str):
+        if reading.is_escaped and isinstance(value, str):
             return ReadableKey(value, reading.text)
         # Rows must not tell masked keys apart.
         is_identified = self._identifies_keys and not is_value and reading.shows_bytes
@@ -150,7 +150,7 @@ class FieldReader:
         if not record.key:
             return Absence.MISSING
         reading = self._key_decoder.read_part(record, RecordPart.KEY)
-        if reading.note or (reading._inner or reading).form is TextForm.HEX:
+        if reading.note or (reading.inner or reading).form is TextForm.HEX:
             return Absence.UNDECODABLE
         content = key_value(reading)
         found = (
@@ -218,8 +218,8 @@ def _select(path: FieldPath, document: object, reading: DecodedText | None) -> S
         return found
     if reading.type_name and path.steps == (TYPE_FIELD,):
         return encode_basestring(reading.type_name)
-    if reading._underlying is not None:
-        found = select(path, parse_document(reading._underlying()))
+    if reading.underlying is not None:
+        found = select(path, parse_document(reading.underlying()))
         if found is not Absence.MISSING:
             return found
     if reading.form is TextForm.CONNECT and path.steps[:1] == ("payload",):

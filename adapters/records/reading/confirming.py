@@ -9,7 +9,7 @@ from ktui._adapters.client.confirmation.model import Confirmation, name_senders
 from ktui._adapters.client.doubt import Doubt, Verdict
 from ktui._adapters.client.types import TopicDescription
 from ktui._adapters.cluster.partitions import NO_LEADER
-from ktui._adapters.common.concurrency import _in_background
+from ktui._adapters.common.concurrency import in_background
 from ktui._adapters.records.reading.context import TailContext
 from ktui._adapters.records.reading.lookup import TopicLookup
 
@@ -34,7 +34,7 @@ async def find_while_preparing(
 
     lookup._on_unconfirmed, is_valid = first.put_nowait, False
     try:
-        with _in_background(prepare_first()) as preparing:
+        with in_background(prepare_first()) as preparing:
             topic = await lookup.find()
             is_valid = lookup._confirmation is not None and not lookup._confirmation.is_corrected
             if is_valid and has_started:

@@ -188,7 +188,7 @@ class _DownloadTracker:
         self._is_stopped = False
         self._lock = threading.Lock()
 
-    def file(self, _name: str, _size: int) -> _DownloadTracker:
+    def file(self, name: str, _size: int) -> _DownloadTracker:
         """Return the resolver's progress callback for one file: a context manager that yields `add`."""
         return self
 

@@ -17,7 +17,7 @@ from typing import Final
 from ktui._adapters.common.addresses import Address
 from ktui._adapters.common.errors import ConnectError, ConnectStep, FailureKind, ZooKeeperConnectError
 from ktui._adapters.common.formats import counted
-from ktui._adapters.common.open_files import _is_out_of_files
+from ktui._adapters.common.open_files import is_out_of_files
 from ktui._adapters.tunnels.sockets import enable_nodelay
 from ktui._adapters.tunnels.tunnel import Tunnel, TunnelError
 from ktui._adapters.zookeeper.connection.buffered_socket import BufferedSocket
@@ -178,7 +178,7 @@ def server_version(
 def _dial_error_kind(error: Exception) -> FailureKind:
     if isinstance(error, TunnelError):
         return error.kind
-    if _is_out_of_files(error):
+    if is_out_of_files(error):
         return FailureKind.OPEN_FILES
     return FailureKind.REFUSED if isinstance(error, ConnectionRefusedError) else FailureKind.OTHER
 

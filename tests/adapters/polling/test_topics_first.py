@@ -10,7 +10,7 @@ from ktui._adapters.client.connections.endpoint import Endpoint
 from ktui._adapters.client.connections.lane import Lane
 from ktui._adapters.client.connections.pool import BrokerPool
 from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.concurrency import _in_background
+from ktui._adapters.common.concurrency import in_background
 from ktui._adapters.polling.poller import Poller
 from ktui._adapters.polling.topics_first import TopicsFirst
 from tests.adapters.polling.poll_states import state
@@ -50,7 +50,7 @@ async def test_broker_list_waits_for_topics_from_a_current_broker(
 
     monkeypatch.setattr(Endpoint, "connect", connect)
     barrier = TopicsFirst(polled, topics := Topics(polled))
-    with _in_background(topics.run()):
+    with in_background(topics.run()):
         await in_flight.wait()
         pool.learn({1: STALE, 2: CURRENT})
         pool.choice.avoid(frozenset({STALE}))

@@ -196,7 +196,7 @@ async def test_lag_diagnosis_shows_a_hot_key_unless_it_is_masked(
     async with console(small(), cluster=CLUSTER, mask_rules=(masked,)) as ui:
         await open_causes(ui)
         await ui.until(lambda: "80% of the records have the same key." in " ".join(ui.text.split()))
-    async with console(small(), cluster=CLUSTER, mask_rules=(masked,), _is_for_visitor=True) as ui:
+    async with console(small(), cluster=CLUSTER, mask_rules=(masked,), is_for_visitor=True) as ui:
         await open_causes(ui)
         await ui.until(lambda: "hot partition" in ui.text)
         assert "80%" not in ui.text

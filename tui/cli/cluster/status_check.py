@@ -72,16 +72,16 @@ async def check_status(
 
 async def _read_snapshot(cluster: OpenCluster) -> ClusterSnapshot:
     """Return the snapshot with the results of all checks of the brokers and topics."""
-    from ktui._adapters.common.concurrency import _in_background
+    from ktui._adapters.common.concurrency import in_background
 
     async def check_internal_topics_early() -> None:
         if (first := await cluster._preliminary_snapshot(reading)) is not None:
             await cluster.with_internal_topics(first)
 
     with (
-        _in_background(cluster.snapshot()) as reading,
-        _in_background(check_internal_topics_early()) as early,
-        _in_background(cluster._check_ensemble(reading)) as dialling,
+        in_background(cluster.snapshot()) as reading,
+        in_background(check_internal_topics_early()) as early,
+        in_background(cluster._check_ensemble(reading)) as dialling,
     ):
         snapshot = await reading
         await dialling

@@ -7,7 +7,7 @@ from contextlib import asynccontextmanager
 
 from ktui._adapters.client.connections.config import ConnectionConfig
 from ktui._adapters.cluster.model import ClusterSnapshot
-from ktui._adapters.common.concurrency import _in_background
+from ktui._adapters.common.concurrency import in_background
 from ktui._adapters.groups.prefetch import GroupPrefetch
 from ktui._adapters.live.oneshot import OpenCluster, open_cluster
 from ktui._adapters.polling.scope import Scope
@@ -20,7 +20,7 @@ async def open_for_groups(
     """Yield the cluster, its confirmed snapshot, and the reads that did not wait for the confirmation."""
     async with open_cluster(target, scope=scope) as cluster:
         with GroupPrefetch(cluster.pool, timeout_s=target.timeout_s) as prefetch:
-            with _in_background(cluster.snapshot()) as reading:
+            with in_background(cluster.snapshot()) as reading:
                 if (first := await cluster._preliminary_snapshot(reading)) is not None:
                     prefetch.start(first, names)
                 snapshot = await reading

@@ -21,7 +21,7 @@ from ktui._adapters.changes.plan import ChangeOutcome
 from ktui._adapters.client.connections.config import ConnectionConfig
 from ktui._adapters.client.connections.pipeline import MIN_ROUND_TRIP_S
 from ktui._adapters.common import daemon_thread
-from ktui._adapters.common.concurrency import _in_background
+from ktui._adapters.common.concurrency import in_background
 from ktui._adapters.common.errors import AdapterError, ConfigError
 from ktui._adapters.live.oneshot import open_cluster
 from ktui._adapters.polling.scope import CHANGE
@@ -186,7 +186,7 @@ async def _run_produce(
     """Plan and apply the change, print its result and return the exit code."""
     topic, tally = change.topic, change.tally
     async with open_cluster(target, for_change=True, scope=CHANGE) as cluster:
-        with _in_background(_preload_if_distant()):
+        with in_background(_preload_if_distant()):
             await cluster.wait_until_reachable()
         plan = await cluster.operator.plan(change)
         if target.is_dry_run:

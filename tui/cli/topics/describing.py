@@ -11,7 +11,7 @@ from ktui._adapters.client.confirmation.topics import disputed_topic_error
 from ktui._adapters.client.connections.config import ConnectionConfig
 from ktui._adapters.cluster.model import ClusterSnapshot
 from ktui._adapters.cluster.topics import Topic
-from ktui._adapters.common.concurrency import _in_background, gather_pair
+from ktui._adapters.common.concurrency import gather_pair, in_background
 from ktui._adapters.common.errors import AdapterError
 from ktui._adapters.common.shell_words import Positional
 from ktui._adapters.common.suggestions import suggest
@@ -79,9 +79,9 @@ async def _read_with_details(
     Far from the cluster, the details do not wait for the health checks, and are read again if those correct the
     leaders or brokers.
     """
-    with _in_background(read_snapshot(cluster)) as reading:
+    with in_background(read_snapshot(cluster)) as reading:
         if (first := await cluster._preliminary_snapshot(reading)) is not None:
-            with _in_background(_read_details(cluster, target, first, names, is_distant=True)) as details:
+            with in_background(_read_details(cluster, target, first, names, is_distant=True)) as details:
                 if _routing(await reading, names) == _routing(first, names):
                     return reading.result(), await details
         snapshot = await reading

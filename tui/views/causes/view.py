@@ -148,7 +148,7 @@ class CausesView(PageTabView, DetailedTableView):
         facts = with_known_stalls(facts, detail)
         findings = without_masked_keys(diagnose_lag(facts), self._masks)
         # A dead letter with a masked key can be in any topic.
-        if self.state.settings._is_for_visitor and any(
+        if self.state.settings.is_for_visitor and any(
             rule.part is RecordPart.KEY for rule in self._masks.rules
         ):
             findings = tuple(map(_without_key_facts, findings))

@@ -48,7 +48,7 @@ def create_decoder(
         settings.schema_registry, settings.via, settings.registry_trust, settings.schema_files
     )
     masks = DeadLetterMasks(settings.mask_rules)
-    if settings._is_for_visitor:
+    if settings.is_for_visitor:
         from ktui._adapters.dlq.visitor_masks import VisitorMasks
 
         masks = VisitorMasks(settings.mask_rules)

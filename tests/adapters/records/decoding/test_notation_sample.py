@@ -22,7 +22,7 @@ def readings(keys, *, is_sampled=True):
     if is_sampled:
         decoder._samples = sample_records("orders", [record(n, key) for n, key in enumerate(keys)])
     found = (decoder.read(key, "orders", RecordPart.KEY) for key in keys)
-    return [each._inner or each for each in found]
+    return [each.inner or each for each in found]
 
 
 def notations(keys, **options):

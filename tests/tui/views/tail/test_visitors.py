@@ -14,7 +14,7 @@ MASKED_KEYS = (MaskRule("orders", part=RecordPart.KEY),)
 
 @pytest.mark.parametrize("is_visitor", [True, False])
 async def test_only_visitors_are_refused_searches_of_masked_keys(tails, is_visitor):
-    async with tail_of(tails, "tail orders c42", mask_rules=MASKED_KEYS, _is_for_visitor=is_visitor) as ui:
+    async with tail_of(tails, "tail orders c42", mask_rules=MASKED_KEYS, is_for_visitor=is_visitor) as ui:
         await ui.settle()
         assert tails.last.spec.filter.matches_all == ("keys of orders are masked" in ui.text) == is_visitor
         screen_of(ui).set_filter("key=null or .a=1")
@@ -22,7 +22,7 @@ async def test_only_visitors_are_refused_searches_of_masked_keys(tails, is_visit
 
 
 async def test_visitor_is_refused_the_latest_record_per_masked_key(tails):
-    async with tail_of(tails, mask_rules=MASKED_KEYS, _is_for_visitor=True) as ui:
+    async with tail_of(tails, mask_rules=MASKED_KEYS, is_for_visitor=True) as ui:
         await ui.app.run_action("run('latest-per-key')")
         await ui.until(lambda: "keys of orders are masked" in ui.text)
         assert screen_of(ui)._run.spec.query.is_plain

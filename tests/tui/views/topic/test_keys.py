@@ -251,8 +251,6 @@ async def test_partition_details_show_the_most_frequent_key_after_keys_are_sampl
 
 
 async def test_masked_keys_are_not_sampled_for_a_web_visitor(samples: Sampler) -> None:
-    async with keys_console(
-        mask_rules=(MaskRule("orders", part=RecordPart.KEY),), _is_for_visitor=True
-    ) as ui:
+    async with keys_console(mask_rules=(MaskRule("orders", part=RecordPart.KEY),), is_for_visitor=True) as ui:
         await show(ui, "keys of orders are masked")
         assert samples.calls == 0

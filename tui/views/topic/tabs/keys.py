@@ -87,7 +87,7 @@ class KeysTab(TopicTab):
 
     def _refusal(self) -> str | None:
         """Return why a web visitor may not see the counts, which would tell masked keys apart."""
-        if not self.state.settings._is_for_visitor:
+        if not self.state.settings.is_for_visitor:
             return None
         from ktui._adapters.records.visitors import key_refusal
 
