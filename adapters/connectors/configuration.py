@@ -86,7 +86,7 @@ class InvalidConnectorConfigError(RequestError):
 
 
 def parse_validation_response(
-    answer: Any, shown: Mapping[str, str | Secret]
+    response: Any, shown: Mapping[str, str | Secret]
 ) -> tuple[SettingValidation, ...]:
     """Parse a worker's config validation response into one result per setting.
 
@@ -98,7 +98,7 @@ def parse_validation_response(
             documentation=str((entry.get("definition") or {}).get("documentation") or ""),
             complaint=_format_errors(entry["value"].get("errors") or (), shown),
         )
-        for entry in answer["configs"]
+        for entry in response["configs"]
     )
 
 

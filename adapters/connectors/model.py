@@ -147,10 +147,10 @@ class Connector:
         return pattern is not None and pattern.matches(topic)
 
 
-def deduplicate_clusters(told: Iterable[Sequence[Connector]]) -> list[Sequence[Connector]]:
+def deduplicate_clusters(listings: Iterable[Sequence[Connector]]) -> list[Sequence[Connector]]:
     """Return the workers' connector lists, dropping any that repeat another worker of the same cluster."""
     unique: list[Sequence[Connector]] = []
-    for connectors in told:
+    for connectors in listings:
         if not connectors or not any(is_same_listing(connectors, known) for known in unique):
             unique.append(connectors)
     return unique

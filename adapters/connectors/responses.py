@@ -69,13 +69,18 @@ def parse_connector(
     )
 
 
-def missing_plugin_connector(name: str, said: str, connect: str) -> Connector:
+def missing_plugin_connector(name: str, message: str, connect: str) -> Connector:
     """Create a failed connector from the error message about its missing plugin.
 
     Workers from 4.0 on report such a connector as failed, but earlier ones reject every request about it.
     """
     return Connector(
-        name, "unknown", FAILED, "", trace=said[said.index(NO_SUCH_CLASS) :].rstrip("."), connect=connect
+        name,
+        "unknown",
+        FAILED,
+        "",
+        trace=message[message.index(NO_SUCH_CLASS) :].rstrip("."),
+        connect=connect,
     )
 
 
@@ -102,7 +107,7 @@ def _first_setting(config: Mapping[str, Any], *names: str) -> str | None:
 
 
 def worker_http_error(
-    url: str, code: int, body: bytes, *, _is_change: bool = False, _wait: str = ""
+    url: str, code: int, body: bytes, *, is_change: bool = False, wait: str = ""
 ) -> AdapterError:
     """Return the exception that corresponds to a worker's HTTP error response."""
     detail = _error_detail(body)
@@ -132,12 +137,12 @@ def worker_http_error(
                 "is elected"
             )
             return ConnectionLostError(text + detail)
-        case _ if _is_change and classify_failure(code, body) is HttpFailure.OUTCOME_UNKNOWN:
+        case _ if is_change and classify_failure(code, body) is HttpFailure.OUTCOME_UNKNOWN:
             # Without the detail, which may quote the secrets of the request.
             return UnknownOutcomeError(f"{url} returned HTTP {code} and did not confirm the change.")
         case _ if 300 <= code < 400:
             return ProtocolError(f"{url} redirects to another URL (HTTP {code}); use that URL instead.")
-    return RequestError(code, f"HTTP_{code}", f"{url} returned HTTP {code}{_wait}{detail}")
+    return RequestError(code, f"HTTP_{code}", f"{url} returned HTTP {code}{wait}{detail}")
 
 
 def _error_detail(body: bytes) -> str:

@@ -410,7 +410,7 @@ class ConnectRestClient:
             is_change = method != "GET" and path.startswith("/connectors")
             with error:
                 raise worker_http_error(
-                    self.url, error.code, error.read(), _is_change=is_change, _wait=describe_wait(error)
+                    self.url, error.code, error.read(), is_change=is_change, wait=describe_wait(error)
                 ) from None
         except urllib.error.URLError as error:
             raise NoResponseError(
