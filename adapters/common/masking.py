@@ -58,7 +58,7 @@ class Masks:
     """
 
     is_for_visitor = False
-    _source_headers: frozenset[str] = frozenset()
+    source_headers: frozenset[str] = frozenset()
     """The names of the headers that give a record the masks of another topic."""
 
     def __init__(self, rules: Sequence[MaskRule] = ()) -> None:

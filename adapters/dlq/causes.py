@@ -20,7 +20,7 @@ from ktui._adapters.common.errors import AdapterError
 from ktui._adapters.dlq.dead_letter import (
     DeadLetter,
     FailureCause,
-    LetterId,
+    RecordId,
     SourceLocation,
     parse_dead_letter,
     times_sent_back,
@@ -50,7 +50,7 @@ _MAX_KEY_BYTES: Final = 256
 class DeadLetterSummary(NamedTuple):
     """The fields of a dead letter that are shown in a list."""
 
-    id: LetterId
+    id: RecordId
     origin: SourceLocation | None
     key: bytes | None
     """The record key, or None if it is null or too long."""
@@ -92,8 +92,8 @@ class CauseReport:
     unread: int
     """The number of offsets left for the next step to read."""
     faults: tuple[str, ...]
-    sent: Set[LetterId]
-    sent_to: Mapping[str | None, Set[LetterId]] = field(default_factory=dict)
+    sent: Set[RecordId]
+    sent_to: Mapping[str | None, Set[RecordId]] = field(default_factory=dict)
 
     @property
     def is_complete(self) -> bool:
@@ -106,21 +106,21 @@ class _CauseAccumulator:
     """The running totals for one failure cause while a topic is being read."""
 
     writer: str | None
-    letters: list[LetterId] = field(default_factory=list)
+    record_ids: list[RecordId] = field(default_factory=list)
     newest: deque[DeadLetterSummary] = field(default_factory=lambda: deque(maxlen=MAX_LISTED_LETTERS))
     returned: int = 0
     first_ms: int | None = None
     last_ms: int | None = None
 
-    def add(self, letter: DeadLetter) -> None:
+    def add(self, dead_letter: DeadLetter) -> None:
         """Add a dead letter to the totals and to the list of recent ones."""
-        record, letter_id = letter.record, letter.id
+        record, record_id = dead_letter.record, dead_letter.id
         returns = times_sent_back(record.headers)
-        self.letters.append(letter_id)
+        self.record_ids.append(record_id)
         self.returned += bool(returns)
         key = record.key if len(record.key or b"") <= _MAX_KEY_BYTES else None
         self.newest.append(
-            DeadLetterSummary(letter_id, letter.origin, key, returns, origin_headers(record.headers))
+            DeadLetterSummary(record_id, dead_letter.origin, key, returns, origin_headers(record.headers))
         )
         if (timestamp := valid_timestamp(record.timestamp)) is not None:
             self.first_ms = timestamp if self.first_ms is None else min(timestamp, self.first_ms)
@@ -128,16 +128,16 @@ class _CauseAccumulator:
 
     def summarize(self, cause: FailureCause, sent: JournalState) -> CauseCount:
         """Return the totals as a `CauseCount`, including how many of the dead letters were sent back."""
-        sent_back = len(sent.letters.intersection(self.letters)) if sent.letters else 0
+        sent_back = len(sent.letters.intersection(self.record_ids)) if sent.letters else 0
         sent_to = {
             topic: count
-            for topic, letters in sent.by_target.items()
-            if sent_back and topic is not None and (count := len(letters.intersection(self.letters)))
+            for topic, record_ids in sent.by_target.items()
+            if sent_back and topic is not None and (count := len(record_ids.intersection(self.record_ids)))
         }
         return CauseCount(
             cause=cause,
             writer=self.writer,
-            count=len(self.letters),
+            count=len(self.record_ids),
             sent_back=sent_back,
             came_back=self.returned,
             first_ms=self.first_ms,
@@ -218,7 +218,7 @@ class CauseCounter:
         async for record in log.records(
             {partition: range(self._read[partition].stop, end) for partition, end in ends.items()}
         ):
-            self._count_letter(parse_dead_letter(record))
+            self._count_dead_letter(parse_dead_letter(record))
             self._read[record.partition] = range(self._read[record.partition].start, record.offset + 1)
             # The time limit starts at the first record, because the first fetches for many partitions may exceed
             # it.
@@ -232,15 +232,15 @@ class CauseCounter:
             return 0
         return sum(end - self._read[partition].stop for partition, end in ends.items())
 
-    def _count_letter(self, letter: DeadLetter) -> None:
+    def _count_dead_letter(self, dead_letter: DeadLetter) -> None:
         """Count a dead letter under its cause, or as overflow if there are too many causes."""
         self._records += 1
-        if letter.cause not in self._accumulators:
+        if dead_letter.cause not in self._accumulators:
             if len(self._accumulators) >= MAX_CAUSES:
                 self._overflow_count += 1
                 return
-            self._accumulators[letter.cause] = _CauseAccumulator(letter.writer)
-        self._accumulators[letter.cause].add(letter)
+            self._accumulators[dead_letter.cause] = _CauseAccumulator(dead_letter.writer)
+        self._accumulators[dead_letter.cause].add(dead_letter)
 
     def _limit_warnings(self) -> list[str]:
         """Return a message for each counting limit that was reached."""
@@ -260,5 +260,5 @@ async def detect_dead_letter_writer(brokers: TopicAccess, topic: str) -> str | N
 
     Raises AdapterError if the topic cannot be read.
     """
-    letters = map(parse_dead_letter, await (await TopicLog.open(brokers, topic)).newest(_SAMPLE_OFFSETS))
-    return next((letter.writer for letter in letters if letter.writer is not None), None)
+    dead_letters = map(parse_dead_letter, await (await TopicLog.open(brokers, topic)).newest(_SAMPLE_OFFSETS))
+    return next((dead_letter.writer for dead_letter in dead_letters if dead_letter.writer is not None), None)

@@ -92,26 +92,26 @@ def _spring_convention(
     )
 
 
-def _is_empty(letter: Record) -> bool:
+def _is_empty(record: Record) -> bool:
     """Return whether the dead letter has neither a key nor a value.
 
     Share groups copy neither by default, and Kafka Streams no longer has the bytes of a record that went
     through a cache.
     """
-    return letter.key is None and letter.value is None
+    return record.key is None and record.value is None
 
 
-def _lacks_undeserializable_part(letter: Record) -> bool:
+def _lacks_undeserializable_part(record: Record) -> bool:
     """Return whether Quarkus wrote null for a key or value that it could not deserialize."""
-    names = {name for name, _ in letter.headers}
+    names = {name for name, _ in record.headers}
     return "deserialization-failure-topic" in names and (
-        letter.value is None or (letter.key is None and "deserialization-failure-key" in names)
+        record.value is None or (record.key is None and "deserialization-failure-key" in names)
     )
 
 
-def _has_partition_as_key(letter: Record) -> bool:
+def _has_partition_as_key(record: Record) -> bool:
     """Return whether the key was replaced by the source partition, as older Karafka versions do to preserve order."""
-    return ("original_partition", letter.key) in letter.headers
+    return ("original_partition", record.key) in record.headers
 
 
 CONVENTIONS: Final = (

@@ -29,7 +29,7 @@ _MAX_DIGITS: Final = 18
 _MAX_TIMESTAMP_MS: Final = 250_000_000_000_000
 """A timestamp shortly before the year 9999, the last year that dates can represent."""
 
-LetterId = tuple[int, int, int]
+RecordId = tuple[int, int, int]
 """A dead letter's partition, offset and timestamp. The timestamp is needed because a truncated or recreated log
 has different records at the same offsets.
 """
@@ -76,7 +76,7 @@ class DeadLetter(NamedTuple):
     """The location of the first failure. A record may have passed through several dead-letter topics."""
 
     @property
-    def id(self) -> LetterId:
+    def id(self) -> RecordId:
         return self.record.partition, self.record.offset, self.record.timestamp
 
     @property

@@ -26,7 +26,7 @@ from ktui._adapters.client.reader import OffsetOutOfRangeError
 from ktui._adapters.common.atomic_file import write_atomically
 from ktui._adapters.common.errors import AuthorizationError, ConfigError
 from ktui._adapters.common.file_lock import lock_now
-from ktui._adapters.dlq.dead_letter import LetterId
+from ktui._adapters.dlq.dead_letter import RecordId
 from ktui._adapters.dlq.receipts import NO_RECEIPT, Receipt
 from ktui._adapters.dlq.topic_log import TopicAccess, TopicLog
 from ktui._frozen import frozen
@@ -48,7 +48,7 @@ class ProducedRecordLocation(NamedTuple):
 class JournalBatch:
     """A group of dead letters that are sent back together."""
 
-    letters: tuple[LetterId, ...]
+    letters: tuple[RecordId, ...]
     written: ProducedRecordLocation | None = None
     """The location of one record of the batch, or None if it was sent without a transaction."""
     targets: tuple[str, ...] = ()
@@ -69,39 +69,39 @@ class BatchOutcome(Enum):
 class JournalState:
     """The contents of a topic's journal: the dead letters sent back, and any batch that is still pending."""
 
-    letters: set[LetterId] = field(default_factory=set)
+    letters: set[RecordId] = field(default_factory=set)
     last: JournalBatch | None = None
     """The batch whose outcome the journal does not record."""
-    by_target: dict[str | None, set[LetterId]] = field(default_factory=dict)
+    by_target: dict[str | None, set[RecordId]] = field(default_factory=dict)
     """The sent dead letters by target topic. The key is None if the journal did not record the topic."""
-    _receipts: dict[tuple[str | None, LetterId], Receipt] = field(default_factory=dict)
+    _receipts: dict[tuple[str | None, RecordId], Receipt] = field(default_factory=dict)
 
-    def _receipt(self, target: str | None, letter: LetterId) -> Receipt:
+    def receipt(self, target: str | None, record_id: RecordId) -> Receipt:
         """Return the receipt for a dead letter's latest delivery to a target."""
-        return self._receipts.get((target, letter), NO_RECEIPT)
+        return self._receipts.get((target, record_id), NO_RECEIPT)
 
-    def _mark_lost(self, lost: Mapping[tuple[str, LetterId], Receipt]) -> None:
+    def mark_lost(self, lost: Mapping[tuple[str, RecordId], Receipt]) -> None:
         """Mark these deliveries as lost, unless another run has repeated them in the meantime."""
         for key, receipt in lost.items():
-            if self._receipt(*key) == receipt:
+            if self.receipt(*key) == receipt:
                 self._receipts[key] = receipt._replace(is_lost=True)
 
     def resolve_pending(self, *, is_stored: bool) -> None:
         """Clear the pending batch, first marking its dead letters as sent if `is_stored` is true."""
         if self.last is not None and is_stored:
             self.letters.update(self.last.letters)
-            for letter, target, receipt in zip_longest(
+            for record_id, target, receipt in zip_longest(
                 self.last.letters, self.last.targets, self.last.receipts
             ):
-                self.by_target.setdefault(target, set()).add(letter)
-                self._receipts[target, letter] = receipt or NO_RECEIPT
+                self.by_target.setdefault(target, set()).add(record_id)
+                self._receipts[target, record_id] = receipt or NO_RECEIPT
         self.last = None
 
 
-def journal_path(state_folder: Path, cluster_id: str | None, topic: str, topic_id: bytes | None) -> Path:
+def journal_path(state_directory: Path, cluster_id: str | None, topic: str, topic_id: bytes | None) -> Path:
     """Return the path of a topic's journal. Each cluster, and each recreation of the topic, gets its own file."""
     digest = sha256(repr((cluster_id, topic, topic_id)).encode()).hexdigest()[:16]
-    return state_folder / _DIRECTORY / f"{topic[:_NAME_LENGTH]}-{digest}.jsonl"
+    return state_directory / _DIRECTORY / f"{topic[:_NAME_LENGTH]}-{digest}.jsonl"
 
 
 def read_journal(path: Path) -> JournalState:
@@ -132,19 +132,19 @@ def _apply_entry(sent: JournalState, entry: Mapping[str, Any]) -> None:
     if "stored" in entry:
         sent.resolve_pending(is_stored=bool(entry["stored"]))
         return
-    letters = tuple(
+    record_ids = tuple(
         (int(partition), int(offset), int(timestamp)) for partition, offset, timestamp in entry["letters"]
     )
-    targets = tuple(map(str, _expand_runs(entry.get("targets", ()), len(letters))))
+    targets = tuple(map(str, _expand_runs(entry.get("targets", ()), len(record_ids))))
     runs = [
         (Receipt(topic_id, int(partition), int(offset), *rest), count)
         for (topic_id, partition, offset, *rest), count in entry.get("receipts", ())
     ]
     sent.last = JournalBatch(
-        letters,
+        record_ids,
         entry["written"] and ProducedRecordLocation(**entry["written"]),
         targets,
-        _expand_runs(runs, len(letters)),
+        _expand_runs(runs, len(record_ids)),
     )
 
 
@@ -206,16 +206,16 @@ class Journal:
         in `firsts`.
         """
         self.sent.letters = {
-            letter_id for letter_id in self.sent.letters if letter_id[1] >= firsts.get(letter_id[0], 0)
+            record_id for record_id in self.sent.letters if record_id[1] >= firsts.get(record_id[0], 0)
         }
         entries: list[Mapping[str, object]] = []
-        for target, letters in self.sent.by_target.items():
-            letters.intersection_update(self.sent.letters)
-            targets = () if target is None else (target,) * len(letters)
-            if letters:
-                receipts = {letter: self.sent._receipt(target, letter) for letter in letters}
-                ordered = tuple(sorted(letters, key=lambda letter: (receipts[letter].nonce, letter)))
-                batch = JournalBatch(ordered, None, targets, tuple(receipts[letter] for letter in ordered))
+        for target, record_ids in self.sent.by_target.items():
+            record_ids.intersection_update(self.sent.letters)
+            targets = () if target is None else (target,) * len(record_ids)
+            if record_ids:
+                receipts = {each_id: self.sent.receipt(target, each_id) for each_id in record_ids}
+                ordered = tuple(sorted(record_ids, key=lambda each_id: (receipts[each_id].nonce, each_id)))
+                batch = JournalBatch(ordered, None, targets, tuple(receipts[each_id] for each_id in ordered))
                 entries += [_serialize_batch(batch), {"stored": True}]
         if self.sent.last is not None:
             entries.append(_serialize_batch(self.sent.last))

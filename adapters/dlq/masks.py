@@ -27,7 +27,7 @@ def origin_headers(headers: Headers) -> Headers:
 class DeadLetterMasks(Masks):
     """Masks that also apply the source topic's rules to any record whose headers identify it as a dead letter."""
 
-    _source_headers = _SOURCE_TOPIC_HEADERS
+    source_headers = _SOURCE_TOPIC_HEADERS
 
     def rules_for(
         self, topic: str, part: RecordPart, headers: Sequence[tuple[str, bytes | None]] = ()

@@ -52,7 +52,7 @@ class OriginalFetcher:
             found = await self._fetch_at(topic, partition, offset)
         except AuthorizationError as error:
             found = self._logs[topic] = f"you are not authorized to read the original record ({error})"
-        if isinstance(found, Record) and _is_newer_than_letter(found, letter.record):
+        if isinstance(found, Record) and _is_newer_than_dead_letter(found, letter.record):
             # Identical bytes show that only the producer's clock is ahead.
             return found if has_same_bytes(letter, found) else ORIGINAL_IS_NEWER
         return found
@@ -102,14 +102,14 @@ async def _retained_offsets(log: TopicLog) -> dict[int, range]:
     }
 
 
-def _is_newer_than_letter(original: Record, letter: Record) -> bool:
+def _is_newer_than_dead_letter(original: Record, record: Record) -> bool:
     """Return whether the supposed original is newer than the dead letter by more than the allowed clock skew."""
-    return 0 <= letter.timestamp < (valid_timestamp(original.timestamp) or 0) - _CLOCK_SKEW_MS
+    return 0 <= record.timestamp < (valid_timestamp(original.timestamp) or 0) - _CLOCK_SKEW_MS
 
 
-def has_same_bytes(letter: DeadLetter, original: Record) -> bool:
+def has_same_bytes(dead_letter: DeadLetter, original: Record) -> bool:
     """Return whether the dead letter has exactly the key and value of its original.
 
     Spring serializes the deserialized record again, so they may differ.
     """
-    return (letter.record.key, letter.record.value) == (original.key, original.value)
+    return (dead_letter.record.key, dead_letter.record.value) == (original.key, original.value)

@@ -5,12 +5,12 @@ from __future__ import annotations
 import asyncio
 
 from ktui._adapters.changes.optional_reads import best_effort, unknown_to_none
-from ktui._adapters.dlq.dead_letter import LetterId
+from ktui._adapters.dlq.dead_letter import RecordId
 from ktui._adapters.dlq.journal import JournalState
 from ktui._adapters.dlq.receipts import Receipt
 from ktui._adapters.dlq.topic_log import TopicAccess, TopicLog
 
-Deliveries = dict[tuple[str, LetterId], Receipt]
+Deliveries = dict[tuple[str, RecordId], Receipt]
 
 
 async def find_lost_deliveries(brokers: TopicAccess, sent: JournalState) -> Deliveries:
@@ -26,6 +26,6 @@ async def _lost_in(brokers: TopicAccess, sent: JournalState, name: str) -> Deliv
     log = TopicLog(brokers, topic)
     spans = unknown_to_none(await best_effort(log.spans())) or {}
     ends = {partition: span.stop for partition, span in (spans | log.held_back).items()}
-    receipts = {(name, record_id): sent._receipt(name, record_id) for record_id in sent.by_target[name]}
+    receipts = {(name, record_id): sent.receipt(name, record_id) for record_id in sent.by_target[name]}
     missing = {receipt for receipt in set(receipts.values()) if receipt.is_missing_from(topic, ends)}
     return {key: receipt for key, receipt in receipts.items() if receipt in missing}

@@ -25,7 +25,7 @@ from ktui._adapters.dlq.dead_letter import (
     SENT_BACK_HEADER,
     DeadLetter,
     FailureCause,
-    LetterId,
+    RecordId,
     application_headers,
     parse_dead_letter,
     times_sent_back,
@@ -59,7 +59,7 @@ class SendBackSelection:
     firsts: Mapping[int, int]
     """The log start offset of each partition of the dead-letter topic."""
     masks: Masks
-    letters: set[LetterId] = field(default_factory=set)
+    letters: set[RecordId] = field(default_factory=set)
     causes: Counter[FailureCause] = field(default_factory=Counter)
     by_target: Counter[str] = field(default_factory=Counter)
     targets: dict[str, TargetTopic | None] = field(default_factory=dict)
@@ -79,13 +79,13 @@ class SendBackSelection:
     broken_off: tuple[int, BatchOutcome] | None = None
     """The size and state of an earlier run's last batch, if its outcome is unknown."""
     in_transactions: bool = True
-    history: Mapping[str | None, Set[LetterId]] = field(default_factory=dict)
+    history: Mapping[str | None, Set[RecordId]] = field(default_factory=dict)
     """The dead letters that earlier runs sent, by target topic. The key is None if the topic was not recorded."""
     sent_before_to: Counter[str | None] = field(default_factory=Counter)
     """The `sent_before` count, broken down by the topic that the records were sent to."""
     sent_elsewhere: int = 0
     """The number of already sent records that went to a different topic than this run would use."""
-    resent: dict[LetterId, str | None] = field(default_factory=dict)
+    resent: dict[RecordId, str | None] = field(default_factory=dict)
     """The dead letters that will be sent again, mapped to their target, or to None if the target already
     received them.
     """
@@ -103,17 +103,17 @@ class SendBackSelection:
     """The number of records whose key maps to a different partition than they came from, by target topic."""
     guessed: Counter[str] = field(default_factory=Counter)
     """The number of records whose partition is chosen by a guessed partitioner, by target topic."""
-    lost: Mapping[tuple[str, LetterId], Receipt] = field(default_factory=dict)
+    lost: Mapping[tuple[str, RecordId], Receipt] = field(default_factory=dict)
     """The earlier deliveries whose target has since been recreated or truncated."""
 
-    def unsent(self, sent: JournalState) -> set[LetterId]:
+    def unsent(self, sent: JournalState) -> set[RecordId]:
         """Return the planned letters that no other run has sent since the plan was made."""
         again = {
             record_id
             for record_id, target in self.resent.items()
             if target is None
             or record_id not in sent.by_target.get(target, ())
-            or sent._receipt(target, record_id).is_lost
+            or sent.receipt(target, record_id).is_lost
         }
         return (self.letters - sent.letters) | again
 
@@ -182,7 +182,7 @@ async def select_dead_letters(
     change: SendBack,
     choice: SendBackSelection,
     records: AsyncIterable[Record],
-    sent: Set[LetterId],
+    sent: Set[RecordId],
 ) -> None:
     """Scan the records and add the matching dead letters that can be sent to `choice`. Raises AdapterError."""
     originals = OriginalFetcher(admin)
@@ -210,14 +210,14 @@ async def select_dead_letters(
     _detect_added_partitions(choice)
 
 
-def _previous_target(choice: SendBackSelection, record_id: LetterId, target: str | None) -> str | None:
+def _previous_target(choice: SendBackSelection, record_id: RecordId, target: str | None) -> str | None:
     """Return where a letter was sent before, preferring this target; None if it was not recorded."""
     topics = [topic for topic, record_ids in choice.history.items() if topic and record_id in record_ids]
     return target if target in topics else next(reversed(topics), None)
 
 
 def _skip_if_already_sent(
-    change: SendBack, choice: SendBackSelection, record_id: LetterId, target: str | None
+    change: SendBack, choice: SendBackSelection, record_id: RecordId, target: str | None
 ) -> bool:
     """Return whether a letter that was sent before is skipped, and count it if so."""
     previous = _previous_target(choice, record_id, target)

@@ -39,7 +39,7 @@ from ktui._adapters.dlq.dead_letter import (
     SENT_BACK_HEADER,
     DeadLetter,
     FailureCause,
-    LetterId,
+    RecordId,
     parse_dead_letter,
 )
 from ktui._adapters.dlq.journal import (
@@ -184,7 +184,7 @@ class DeadLetterSender:
             retry_s=context.patience.wait_s,
         )
         self._max_batch_bytes = min(JAVA_LIMIT, *(limit for _, limit in self._targets.values()))
-        self._rejected: dict[str, tuple[RequestError, list[LetterId]]] = {}
+        self._rejected: dict[str, tuple[RequestError, list[RecordId]]] = {}
         self._buffer: list[OutgoingRecord] = []
         self._buffered_bytes = 0
         self._tried_causes: set[FailureCause] = set()
@@ -207,7 +207,7 @@ class DeadLetterSender:
         await self._start_producer()
         await self._resolve_interrupted_batch()
         if self._choice.lost:  # This run's records will fill the offsets whose absence shows the loss.
-            self._journal.sent._mark_lost(self._choice.lost)
+            self._journal.sent.mark_lost(self._choice.lost)
             await self._write_journal(compact)
         record_ids = self._choice.unsent(self._journal.sent)
         self.due = len(record_ids)
@@ -420,7 +420,7 @@ def _error_with_position(failed: OutgoingRecord, error: AdapterError) -> Adapter
     return with_message(error, message)
 
 
-def _format_positions(record_ids: Sequence[LetterId]) -> str:
+def _format_positions(record_ids: Sequence[RecordId]) -> str:
     """List the partitions and offsets of the first few dead letters."""
     named = [
         f"partition {partition}, offset {offset}" for partition, offset, _ in record_ids[:_MAX_LISTED_RECORDS]
@@ -429,7 +429,7 @@ def _format_positions(record_ids: Sequence[LetterId]) -> str:
     return "; ".join(named) + (f"; and {more:,} more" if more else "")
 
 
-def _offset_ranges(record_ids: Collection[LetterId]) -> Mapping[int, range]:
+def _offset_ranges(record_ids: Collection[RecordId]) -> Mapping[int, range]:
     """Return the smallest offset range in each partition that covers the given dead letters."""
     spans: dict[int, range] = {}
     for partition, offset, _ in record_ids:

@@ -26,7 +26,7 @@ class VisitorMatcher(DisplayMatcher):
         self._has_own_masks = any(self._masks.rules_for(self._topic, part) for part in RecordPart)
         self._last: tuple[c.RecordContents, c.RecordContents] | None = None
         self._has_masked = False
-        self._source_headers = [name.encode() for name in self._masks._source_headers if name]
+        self._source_headers = [name.encode() for name in self._masks.source_headers if name]
         self.filter = replace(self.filter, conditions=tuple(map(self._guard, self.filter.conditions)))
 
     def _guard(self, condition: c.Condition) -> c.Condition:

@@ -12,7 +12,7 @@ from ktui._adapters.common.formats import counted
 from ktui._adapters.common.masking import Masks
 from ktui._adapters.dlq.dead_letter import (
     DeadLetter,
-    LetterId,
+    RecordId,
     application_headers,
     parse_dead_letter,
     valid_timestamp,
@@ -50,7 +50,7 @@ class DeadLetterPair(NamedTuple):
     original: Record | str
 
 
-async def read_pair(brokers: TopicAccess, topic: str, letter_id: LetterId) -> DeadLetterPair | None:
+async def read_pair(brokers: TopicAccess, topic: str, letter_id: RecordId) -> DeadLetterPair | None:
     """Fetch a dead letter and its original record, or return None if the dead letter no longer exists.
 
     Raises AdapterError if the dead-letter topic cannot be read.

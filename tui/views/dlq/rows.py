@@ -7,7 +7,7 @@ from typing import Final
 
 from ktui._adapters.common.formats import counted
 from ktui._adapters.dlq.causes import CauseCount, CauseReport, DeadLetterSummary
-from ktui._adapters.dlq.dead_letter import MAX_SEND_BACKS, LetterId, SourceLocation, valid_timestamp
+from ktui._adapters.dlq.dead_letter import MAX_SEND_BACKS, RecordId, SourceLocation, valid_timestamp
 from ktui._tui.cells.values import text_cell, time_cell
 from ktui._tui.text.dlq import NO_CAUSE_IN_HEADERS, cause_parts
 from ktui._tui.text.formats import UNKNOWN, number
@@ -70,10 +70,10 @@ def _cause_cell(entry: CauseCount) -> Line:
 def letter_row(
     letter: DeadLetterSummary,
     key: str,
-    sent: Set[LetterId],
+    sent: Set[RecordId],
     times: TimeFormatter,
     now: float,
-    sent_to: Mapping[str | None, Set[LetterId]] | None = None,
+    sent_to: Mapping[str | None, Set[RecordId]] | None = None,
 ) -> Row:
     """Return the row for a dead letter, keyed by its ID. `key` is the decoded record key."""
     partition, offset, at = letter.id
@@ -91,7 +91,7 @@ def letter_row(
 
 
 def _state_cell(
-    letter: DeadLetterSummary, sent: Set[LetterId], sent_to: Mapping[str | None, Set[LetterId]]
+    letter: DeadLetterSummary, sent: Set[RecordId], sent_to: Mapping[str | None, Set[RecordId]]
 ) -> TextRun:
     """Return a cell that shows whether a dead letter is pending, has been sent back or has failed again."""
     if letter.id in sent:

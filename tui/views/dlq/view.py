@@ -19,7 +19,7 @@ from ktui._adapters.dlq.causes import (
     DeadLetterSummary,
     detect_dead_letter_writer,
 )
-from ktui._adapters.dlq.dead_letter import LetterId
+from ktui._adapters.dlq.dead_letter import RecordId
 from ktui._adapters.dlq.names import has_dead_letter_name
 from ktui._tui.actions.page_stack import Location, ScreenName
 from ktui._tui.actions.selection import Selection
@@ -87,7 +87,7 @@ class DeadLettersView(DetailedTableView):
         self._cause_reader: PeriodicReader[tuple[str, CauseReport | None]] = PeriodicReader(
             state, self, self._handle_result, self._count_causes, period_s=PERIOD_S, rests=_DURATION_FACTOR
         )
-        self._requested_letter: tuple[str, LetterId] | None = None
+        self._requested_letter: tuple[str, RecordId] | None = None
         self._pair_reader: PeriodicReader[tuple[object, DeadLetterPair | None]] = PeriodicReader(
             state, self, self._handle_result, self._read_pair, period_s=PAIR_PERIOD_S
         )
