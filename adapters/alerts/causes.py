@@ -379,7 +379,7 @@ def _has_group_recovered(name: str, groups: GroupsSnapshot, watched_s: float) ->
     if listed is None:
         # A watcher that starts during a coordinator move has not seen the group yet.
         return groups.is_listed and not groups.stale_coordinators and watched_s >= _MARGIN_S
-    if detail is None or detail.parts is None or groups._is_unread(name):
+    if detail is None or detail.parts is None or groups.is_unread(name):
         return False
     if detail.standby_of is not None or has_finished_run(detail):
         return True

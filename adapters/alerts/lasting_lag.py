@@ -17,7 +17,7 @@ def is_still_lagging(kind: str, detail: GroupDetail | None, limits: ProblemLimit
     # An allowance never lowers the threshold.
     allowed_s = max(FAR_BEHIND_S, limits._allowance_s(detail.name))
     consumed = list(consumed_partitions(detail))
-    if detail._activity.restarted:
+    if detail.activity.restarted:
         return True  # A restart is no recovery until the new members commit.
     if kind == ProblemKind.OPEN_TRANSACTION:
         return False

@@ -44,14 +44,14 @@ def select_consumed(detail: GroupDetail) -> Steps[tuple[GroupPartition, ...]]:
         yield
     subset = (yield from with_totals(found)) if len(found) < len(parts) else None
     if isinstance(parts, PartitionsWithTotals):
-        parts._selection = detail.seen, detail.assigned_topics, subset
+        parts.selection = detail.seen, detail.assigned_topics, subset
     return parts if subset is None else subset
 
 
 def _cached_selection(detail: GroupDetail) -> tuple[GroupPartition, ...] | None:
     parts = detail.parts
-    if isinstance(parts, PartitionsWithTotals) and parts._selection is not None:
-        seen, topics, subset = parts._selection
+    if isinstance(parts, PartitionsWithTotals) and parts.selection is not None:
+        seen, topics, subset = parts.selection
         if seen is detail.seen and topics == detail.assigned_topics:
             return parts if subset is None else subset
     return None
@@ -59,7 +59,7 @@ def _cached_selection(detail: GroupDetail) -> tuple[GroupPartition, ...] | None:
 
 def _is_read_by(detail: GroupDetail) -> Callable[[GroupPartition], bool]:
     seen, topics = detail.seen, frozenset(detail.assigned_topics or ())
-    if seen is not None and seen._is_assigned and (not topics or any(each.assigned for each in seen.members)):
+    if seen is not None and seen.is_assigned and (not topics or any(each.assigned for each in seen.members)):
         is_waiting = not any(
             each.assigned for each in seen.members
         )  # As in a Streams group that is NotReady.

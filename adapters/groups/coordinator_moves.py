@@ -19,4 +19,4 @@ async def are_moving(link: Link, vanished: Sequence[GroupListing]) -> bool:
     Metadata cannot decide this, because it may be older than the list.
     """
     reports = await read_groups(link, vanished[:_MAX_PROBED_GROUPS], with_members=False)
-    return any(report.has_moved or report._is_loading for report in reports.values())
+    return any(report.has_moved or report.is_loading for report in reports.values())

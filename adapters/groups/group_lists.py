@@ -85,7 +85,7 @@ class GroupLists:
         wait_s = _USUAL_MOVE_S if self._moving else COORDINATOR_SETTLE_S
         return self._requested_at.get(broker, _NEVER) < missed_at + wait_s
 
-    def _expect_move(self, groups: Collection[GroupListing]) -> None:
+    def expect_move(self, groups: Collection[GroupListing]) -> None:
         """Note that another broker will list these groups. Call this before storing the list that omits them."""
         self._moving.update(map(_NAME, groups))
 

@@ -55,18 +55,16 @@ _CATCH_UP_WINDOW_S: Final = 120.0
 """The length of the two periods whose lowest lags are compared. Lag rises and falls between commits."""
 
 
-def adjust_status(
-    status: LagStatus | None, standing: Stall | None, behind_s: float | None
-) -> LagStatus | None:
+def adjust_status(status: LagStatus | None, stall: Stall | None, behind_s: float | None) -> LagStatus | None:
     """Adjust a partition's WARNING or STALLED status for its usual commit interval.
 
     Returns None if it is too early to decide.
     """
-    if standing is None or status not in (LagStatus.WARNING, LagStatus.STALLED):
+    if stall is None or status not in (LagStatus.WARNING, LagStatus.STALLED):
         return status
-    if _exceeds_stall_timeout(standing, status, behind_s):
+    if _exceeds_stall_timeout(stall, status, behind_s):
         return LagStatus.STALLED
-    is_slow = status is LagStatus.WARNING and standing.for_s < (standing.paused_s or 0.0) + _SLOW_MARGIN_S
+    is_slow = status is LagStatus.WARNING and stall.for_s < (stall.paused_s or 0.0) + _SLOW_MARGIN_S
     return status if is_slow else None
 
 
@@ -79,7 +77,7 @@ def appears_healthy(detail: GroupDetail) -> bool:
 
 def may_be_stuck(detail: GroupDetail) -> bool:
     """Return whether a group with current or recent members is losing records or has a stalled partition."""
-    if has_members(detail) and (detail._activity.unstarted or detail._activity.needs_members):
+    if has_members(detail) and (detail.activity.unstarted or detail.activity.needs_members):
         return True
     if not is_recently_active(detail) or appears_healthy(detail):
         return is_recently_active(detail) and bool(detail.lost)
@@ -144,12 +142,10 @@ def stopped_before_monitoring(detail: GroupDetail) -> bool:
 
 def is_still_committed(part: GroupPartition) -> bool:
     """Return whether the offset moved recently. Consumers that assign partitions themselves commit without joining."""
-    standing = part.standing
-    if standing is None:
+    stall = part.standing
+    if stall is None:
         return True
-    return standing.is_whole and standing.for_s < max(
-        FAR_BEHIND_S, _PAUSE_FACTOR * (standing.paused_s or 0.0)
-    )
+    return stall.is_whole and stall.for_s < max(FAR_BEHIND_S, _PAUSE_FACTOR * (stall.paused_s or 0.0))
 
 
 def is_stalled_too_long(part: GroupPartition, detail: GroupDetail, watched_s: float | None = None) -> bool:
@@ -157,17 +153,15 @@ def is_stalled_too_long(part: GroupPartition, detail: GroupDetail, watched_s: fl
 
     `watched_s` is the length of a one-off observation, which is sufficient if the earlier commits are known.
     """
-    standing, now = part.standing, detail.read_at
-    if standing is None or now is None or not is_overdue(part):
+    stall, now = part.standing, detail.read_at
+    if stall is None or now is None or not is_overdue(part):
         return False
     steady_s = 0.0 if detail.steady_since is None else now - detail.steady_since
-    timeout_s = _stall_timeout_s(standing, part.status)
-    required_s = min(timeout_s, _MIN_OBSERVED_STALL_S) if standing.paused_s is None else timeout_s
+    timeout_s = _stall_timeout_s(stall, part.status)
+    required_s = min(timeout_s, _MIN_OBSERVED_STALL_S) if stall.paused_s is None else timeout_s
     if watched_s is not None:
         required_s = min(required_s, _OBSERVED_FRACTION * watched_s)
-    return min(standing.for_s, steady_s) >= required_s or standing.for_s >= max(
-        CHURN_STALL_TIMEOUT_S, timeout_s
-    )
+    return min(stall.for_s, steady_s) >= required_s or stall.for_s >= max(CHURN_STALL_TIMEOUT_S, timeout_s)
 
 
 def is_overdue(part: GroupPartition) -> bool:
@@ -204,7 +198,7 @@ def usual_pause_s(usual_s: float | None, paused_s: float) -> float:
 
 def is_catching_up(detail: GroupDetail) -> bool:
     """Return whether the group's lag has been shrinking noticeably over the last few minutes, or since it resumed."""
-    first_step = (detail._activity.resumed_at or 0.0) // PAST_STEP_S
+    first_step = (detail.activity.resumed_at or 0.0) // PAST_STEP_S
     recent = detail.past[-round(2 * _CATCH_UP_WINDOW_S / PAST_STEP_S) :]
     lags = [lag for step, lag in recent if step >= first_step]
     if len(lags) < _MIN_TREND_SAMPLES:

@@ -49,7 +49,7 @@ class Jobs:
         self._done = done
         self._tasks: dict[CoordinatorJob, asyncio.Task[None]] = {}
         self._started_at: dict[CoordinatorJob, float] = {}
-        self._failure_kinds: dict[CoordinatorJob, FailureKind] = {}
+        self.failure_kinds: dict[CoordinatorJob, FailureKind] = {}
         """The kind of each job's failure, for as long as the `failed` callback runs."""
 
     @property
@@ -96,9 +96,9 @@ class Jobs:
         if error is None:
             self._done(job)
         elif isinstance(error, AdapterError):
-            self._failure_kinds[job] = error.kind
+            self.failure_kinds[job] = error.kind
             self._failed(job, str(error))
-            del self._failure_kinds[job]
+            del self.failure_kinds[job]
         else:
             log.error(
                 "Unexpected error while reading %s from broker %d", job.kind, job.broker, exc_info=error

@@ -135,8 +135,21 @@ class LagSeries:
     """
 
     __slots__ = (
-        "_fetch_offset", "_has_backlog", "_is_late", "_numbers", "_progress", "_read", "_rested_ms", "_seen_end",
-        "_seen_ms", "_share_start", "_step", "_was_at_end", "_watched_at", "first_unread", "is_off_by_one",
+        "_fetch_offset",
+        "_numbers",
+        "_progress",
+        "_read",
+        "_rested_ms",
+        "_seen_end",
+        "_seen_ms",
+        "_step",
+        "_was_at_end",
+        "_watched_at",
+        "first_unread",
+        "has_backlog",
+        "is_late",
+        "is_off_by_one",
+        "share_start",
     )  # fmt: skip
 
     def __init__(self, progress: Progress | None = None) -> None:
@@ -146,13 +159,13 @@ class LagSeries:
         self._seen_end = self._seen_ms = 0
         """An end offset beyond the first unread record, and when it was first seen."""
         self._progress = progress or Progress(Interruptions())
-        self._has_backlog = True
+        self.has_backlog = True
         """Whether the latest commit left records that the sample before it already had."""
-        self._is_late = False
+        self.is_late = False
         """Whether the latest time lag was too high for the time between two commits."""
         self._step = 0.0
         """The number of records by which a commit usually advances, or 0 if unknown."""
-        self._share_start: int | None = None
+        self.share_start: int | None = None
         """The latest start offset of a share group, whose samples hold its position instead."""
         self._was_at_end = False
         self._rested_ms: int | None = None
@@ -187,13 +200,13 @@ class LagSeries:
             numbers[0] = max(numbers[0], window_from)
         self._update_first_unread()
 
-    def _share_position(self, commit: Committed, end: int) -> int:
+    def share_position(self, commit: Committed, end: int) -> int:
         """Return a share group's position. Call this before adding the sample.
 
         The end offset is read after the lag, so the records written in between would look like progress.
         """
-        before, self._share_start = self._share_start, commit.offset
-        position = commit._position(end)
+        before, self.share_start = self.share_start, commit.offset
+        position = commit.position(end)
         if before is None or commit.offset < before or not commit.told_lag or end <= self.committed:
             return position
         written = max(0, end - self._numbers[_END - _WIDTH])
@@ -204,7 +217,7 @@ class LagSeries:
         """Update the evidence on whether commits reach the end offset. Call this before adding the sample."""
         if sample.committed == sample.end > 0:
             self._was_at_end, self.is_off_by_one, self._rested_ms = True, False, None
-        elif self._numbers and self._share_start is None and self._is_resting_on_last_record:
+        elif self._numbers and self.share_start is None and self._is_resting_on_last_record:
             self._rested_ms = self._numbers[-_WIDTH]
         has_rested = self._rested_ms is not None and now_ms - self._rested_ms <= 1000 * _OFF_BY_ONE_FOLLOW_S
         if has_rested and self._numbers and self.committed < sample.committed == sample.end - 1:
@@ -239,21 +252,21 @@ class LagSeries:
         if not numbers:
             self._progress.bridge_gap(at, committed)
         elif committed != self.committed:
-            self._has_backlog = committed < numbers[_END - _WIDTH]
+            self.has_backlog = committed < numbers[_END - _WIDTH]
             self._progress.note_move(at)
         had_work = committed > end or (committed < end and (not numbers or self.has_unread))
         self._progress.observe(at, committed, had_work=had_work)
 
-    def _track_skips(self, sample: Sample) -> int:
+    def track_skips(self, sample: Sample) -> int:
         """Return the number of deleted records that a new commit has skipped. Call this before adding the sample."""
         _, committed, end, _, start = self._numbers[-_WIDTH:]
         if sample.committed < committed or sample.end < end:
             return 0
         progress, skipped = self._progress, 0
-        if self._is_late and self._step and sample.start is not None and sample.start > committed:
+        if self.is_late and self._step and sample.start is not None and sample.start > committed:
             was_interrupted = progress.is_interrupted or sample.at - progress.sampled_at > 2 * WINDOW_S
             # Offsets that move in a group that has stopped were reset on purpose.
-            if not progress.interruptions.is_empty if was_interrupted else self._has_backlog:
+            if not progress.interruptions.is_empty if was_interrupted else self.has_backlog:
                 before, after = (
                     Offsets(start, committed, end),
                     Offsets(sample.start, sample.committed, sample.end),
@@ -289,7 +302,7 @@ class LagSeries:
         known_start = None if start == _UNKNOWN else start
         if committed == end:
             # Fast path: most partitions are fully consumed. Keywords would slow down every poll.
-            self._is_late = False
+            self.is_late = False
             elapsed_s = (at - self._numbers[0]) / 1000
             growth = -self._numbers[_LAG] / elapsed_s if elapsed_s >= MIN_TREND_WINDOW_S else None
             return GroupPartition(
@@ -300,21 +313,21 @@ class LagSeries:
             samples = samples.without_lag()
         has_unread = has_unread and not (lag == 1 and self._may_be_marker)
         behind_s, is_at_least = self._time_lag(key, ranges) if has_unread else (0.0, False)
-        self._is_late = (behind_s or 0.0) >= NORMAL_TIME_LAG_S
-        standing = self._progress.stall(behind_s) if committed > end or has_unread else None
+        self.is_late = (behind_s or 0.0) >= NORMAL_TIME_LAG_S
+        stall = self._progress.stall(behind_s) if committed > end or has_unread else None
         status = evaluate_status(
             samples, is_held=is_held, behind_s=behind_s, waits=self.is_blocked_by_transaction
         )
-        status = adjust_status(status, standing, behind_s)
+        status = adjust_status(status, stall, behind_s)
         if committed > end:
             return GroupPartition(
-                *key, committed, end, owner, status=status, start=known_start, standing=standing
+                *key, committed, end, owner, status=status, start=known_start, standing=stall
             )
         deleted = 0 if 0 <= start <= committed else self._count_lost(samples)
         is_doubtful = not reaches_end and committed == end - 1 and (has_unread or bool(deleted))
         return GroupPartition(
             *key, committed, end, owner, trend(samples), status, samples.lags[-1], known_start, deleted,
-            behind_s, self._throughput(), standing=standing, is_behind_at_least=is_at_least,
+            behind_s, self._throughput(), standing=stall, is_behind_at_least=is_at_least,
             is_off_by_one=self.is_off_by_one or (None if is_doubtful else False),
         )  # fmt: skip
 
@@ -379,7 +392,7 @@ class LagSeries:
         if self.first_unread >= self._seen_end:
             self._seen_end, self._seen_ms = self._numbers[_END - _WIDTH], self._numbers[-_WIDTH]
 
-    def _may_need_fetch(self, now: float) -> bool:
+    def may_need_fetch(self, now: float) -> bool:
         """Return whether there is an unread record that no recent fetch covers."""
         read = self._read
         is_covered = (
@@ -396,7 +409,7 @@ class LagSeries:
         `written` is the write time estimated from the end offsets.
         """
         now, offset, read = time.monotonic(), self.first_unread, self._read
-        if not self._may_need_fetch(now):
+        if not self.may_need_fetch(now):
             return None
         is_known = read is not None and read.record.offset == offset and read.written_at is not None
         is_precise = written is not None and written.doubt_s <= max(
@@ -413,7 +426,7 @@ class LagSeries:
         return offset
 
     @property
-    def asked(self) -> int:
+    def requested_offset(self) -> int:
         """Return the offset that `next_fetch_offset` last chose."""
         return self._fetch_offset
 
@@ -434,12 +447,12 @@ class LagSeries:
         if was_blocked and not self.is_blocked_by_transaction:
             self._progress.restart(self._progress.sampled_at - 1)  # The wait was not the consumer's.
 
-    def _correct_write_time(self, key: TopicPartition, ranges: OffsetRangeCache) -> None:
+    def correct_write_time(self, key: TopicPartition, ranges: OffsetRangeCache) -> None:
         """Override the fetched record's timestamp if it predates a poll at which the record did not exist."""
         if (read := self._read) is None or read.written_at is None:
             return
         observed = ranges.written(key, read.record.offset)
-        if observed is not None and read.written_at < ranges._absent_at(key, read.record.offset):
+        if observed is not None and read.written_at < ranges.absent_at(key, read.record.offset):
             self._read = read._replace(written_at=observed.at)
 
     def _postpone_fetch(self) -> None:

@@ -93,11 +93,11 @@ class LeaderRanges(NamedTuple):
     """The log start offset of each partition."""
 
 
-def merge_ranges(answers: Iterable[LeaderRanges | None]) -> LeaderRanges:
+def merge_ranges(responses: Iterable[LeaderRanges | None]) -> LeaderRanges:
     """Merge the offset ranges of several leaders. None stands for a leader that did not respond."""
     ends: dict[TopicPartition, tuple[int, float]] = {}
     starts: dict[TopicPartition, int] = {}
-    for ranges in answers:
+    for ranges in responses:
         if ranges is not None:
             ends |= ranges.ends
             starts |= ranges.starts

@@ -38,7 +38,7 @@ class Committed(NamedTuple):
         """
         return max(0, end - max(self.offset, first)) if self.told_lag is None else self.told_lag
 
-    def _position(self, end: int) -> int:
+    def position(self, end: int) -> int:
         """Return how far the group has read.
 
         A share group's start offset trails its acknowledgements, and stays put while any one record is in progress.
@@ -127,7 +127,7 @@ class GroupDescription:
         return bool(self.members) or self.state not in EMPTY_STATES
 
     @property
-    def _is_assigned(self) -> bool:
+    def is_assigned(self) -> bool:
         """Return whether the group has members, and their assignments are known and complete."""
         is_settled = bool(self.members) and self.state not in REBALANCING_STATES
         return is_settled and all(member.assigned is not None for member in self.members)
@@ -284,7 +284,7 @@ class PartitionsWithTotals(tuple[GroupPartition, ...]):
     """A tuple of partitions with precomputed totals, since summing a hundred thousand would block the event loop."""
 
     totals: LagTotals
-    _selection: tuple[object, object, PartitionsWithTotals | None] | None = None
+    selection: tuple[object, object, PartitionsWithTotals | None] | None = None
     """The cache of `select_consumed`: its inputs, and its result unless that is all partitions."""
 
 
@@ -336,7 +336,7 @@ class GroupDetail:
     """The alias of the cluster from which MirrorMaker syncs the offsets, if no consumers are expected here."""
     uncommitted: tuple[TopicPartition, ...] = ()
     """The partitions of its topics that have no offset and may hold records. They make the totals lower bounds."""
-    _activity: ActivitySummary = NO_ACTIVITY
+    activity: ActivitySummary = NO_ACTIVITY
     lag: int | None = field(init=False)
     """The total lag, or None if nothing was committed or any partition's lag is unknown or beyond the end."""
     lost: int | None = field(init=False)

@@ -98,7 +98,7 @@ class GroupReader(GroupLister):
         With `over_s`, poll for that many seconds to measure their trend and status too.
         """
         store = GroupStore()
-        store.in_sight = frozenset(group.name for group in groups)
+        store.visible = frozenset(group.name for group in groups)
         with EarlyRecords(self._pool, timeout_s=self._timeout_s) as records:
             fetches_early = over_s is None and self._client.pipelines_reads
             await self._poll(groups, store, records if fetches_early else None)
@@ -124,7 +124,7 @@ class GroupReader(GroupLister):
     async def committed_offsets(self, groups: Sequence[GroupListing]) -> Mapping[str, GroupDetail]:
         """Return the members, offsets and lag of the groups by name, without reading records for their time lag."""
         store = GroupStore()
-        store.in_sight = frozenset(group.name for group in groups)
+        store.visible = frozenset(group.name for group in groups)
         await self._poll(groups, store)
         return store.view.details
 
@@ -159,7 +159,7 @@ class GroupReader(GroupLister):
             self._faults[fault.what, fault.where] = fault
             return {}
 
-    def _prefetch_settings(self) -> None:
+    def prefetch_settings(self) -> None:
         """Start to read the settings of the prefetched topics, for the next call of `settings_of`."""
         if names := frozenset(self._prefetch.topics):
             self._early_settings = (
@@ -268,7 +268,7 @@ class GroupReader(GroupLister):
     async def _read_first_unread(self, store: GroupStore, records: EarlyRecords) -> None:
         """Fetch and store the first unread records of the groups with the most lag."""
         lagging = [
-            detail for detail in store.view.details.values() if detail.lag != 0 or detail._activity.unstarted
+            detail for detail in store.view.details.values() if detail.lag != 0 or detail.activity.unstarted
         ]
         lagging.sort(key=lambda detail: detail.lag or 0, reverse=True)
         names = [detail.name for detail in lagging[:MAX_TIME_LAG_GROUPS]]

@@ -30,20 +30,20 @@ _KEY: Final = itemgetter(0, 1)
 
 
 def build_group_partitions(
-    told: GroupReport,
+    report: GroupReport,
     listed: GroupListing | None,
     series: Mapping[TopicPartition, LagSeries],
     ranges: OffsetRangeCache,
 ) -> Steps[PartitionsWithTotals | None]:
     """Build the group's partitions with their lag and status, sorted by topic and index.
 
-    Returns None if they have not been read. `told` is the coordinator's report.
+    Returns None if they have not been read. `report` is the coordinator's report.
     """
-    description, offsets = told.seen, told.offsets or {}
+    description, offsets = report.seen, report.offsets or {}
     has_members = (
         description.is_live if description is not None else listed is None or listed.state not in EMPTY_STATES
     )
-    if description is None and (told.offsets is None or (has_members and not offsets)):
+    if description is None and (report.offsets is None or (has_members and not offsets)):
         return None  # Assignments are only known once the members have been described.
     # Without assignments, the owner of each partition is unknown.
     has_assignments = description is not None and all(
@@ -64,15 +64,15 @@ def build_group_partitions(
             # Use the sampled offset: a newer commit would show no lag against an older end offset.
             is_assigned = owner is not None or (has_members and not has_assignments)
             part = known.part(key, owner, ranges, is_held=is_assigned, reaches_end=reaches_end)
-            parts.append(part if known._share_start is None else replace(part, committed=known._share_start))
+            parts.append(part if known.share_start is None else replace(part, committed=known.share_start))
         else:
             committed = offsets[key].offset if key in offsets else None
-            parts.append(_partition_without_lag(key, committed, owner, ranges, told.hidden))
+            parts.append(_partition_without_lag(key, committed, owner, ranges, report.hidden))
         if pace.is_over():
             yield
             pace.restart()
     adjusted = yield from downgrade_busy_stalls(
-        parts, lambda part: series[part.topic, part.index]._has_backlog
+        parts, lambda part: series[part.topic, part.index].has_backlog
     )
     return (yield from with_totals(adjusted))
 

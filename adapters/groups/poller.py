@@ -147,16 +147,16 @@ class GroupPoller:
             self._store.take_readers(None)
             self._jobs.forget(JobKind.READERS)
         self._interest = wanted
-        self._store.in_sight = wanted.groups
+        self._store.visible = wanted.groups
         self._wakeup.set()
 
     def remember(self, last_active: Mapping[str, LastActive]) -> None:
         """Restore the record of which groups an earlier run saw with members."""
         self._store.last_active = dict(last_active)
 
-    def _use_ledger(self, ledger: ActivityLedger) -> None:
+    def use_ledger(self, ledger: ActivityLedger) -> None:
         """Continue the groups' histories from an earlier connection or process."""
-        self._store._use_ledger(ledger)
+        self._store.use_ledger(ledger)
 
     def refresh(self) -> None:
         """Poll all visible data again immediately."""
@@ -198,7 +198,7 @@ class GroupPoller:
             return self.idle_step_s
         if not self.view.is_listed:
             return STEP_S
-        batch_s = max(STEP_S, min(self.rounds._wait_s(), self._priority_schedule._wait_s()))
+        batch_s = max(STEP_S, min(self.rounds.wait_s(), self._priority_schedule.wait_s()))
         return min(tick_s, batch_s, self._next_job_at - now)
 
     async def _publish_held_results(self) -> None:
@@ -313,7 +313,7 @@ class GroupPoller:
             if name is not None:
                 self._jobs.start(_COMMIT_PATTERNS_JOB, self._load_commit_patterns(name, self._read_patterns))
         if self._read_patterns is not None and gate_of(self._pool).budget is not None:
-            self._store._set_pending_logs(self._pattern_queue._pending())
+            self._store.set_pending_logs(self._pattern_queue.pending())
 
     async def _load_commit_patterns(self, name: str, read: ReadCommitPatterns) -> None:
         """Read a group's commit patterns from `__consumer_offsets` and store them."""
@@ -369,7 +369,7 @@ class GroupPoller:
 
     def _handle_job_failed(self, job: CoordinatorJob, reason: str) -> None:
         """Record and publish a job's failure. A failed background poll only skips the broker for this cycle."""
-        kind = self._jobs._failure_kinds.get(job)
+        kind = self._jobs.failure_kinds.get(job)
         fault = ReadFailure(job.kind, broker_location(job.broker), reason, time.time(), kind=kind)
         if job.kind is JobKind.LIST:
             self._store.take_availability(Availability(self.snapshot()))
@@ -421,7 +421,7 @@ class GroupPoller:
         await gate_of(self._pool).take_turn()
         requested_at = time.monotonic()
         groups = await list_groups(self._link(broker), broker)
-        vanished = self._store._vanished(broker, groups)
+        vanished = self._store.vanished(broker, groups)
         moving = vanished if vanished and await are_moving(self._link(broker), vanished) else []
         if self.view.is_listed and self.cycle_s is None:
             self._priority_groups.update(
@@ -429,7 +429,7 @@ class GroupPoller:
             )
         self._store.take_availability(Availability(self.snapshot()))
         listing = self._store.list_in_steps(broker, groups, self._live_broker_ids(), requested_at)
-        await self._store.write(self._store._with_moves(moving, listing))
+        await self._store.write(self._store.with_moves(moving, listing))
         self._pattern_queue.keep_only(self.view.by_name)
         if any(fault.broker == broker for fault in self.view.faults):
             await self._clear_obsolete_failures(broker)
@@ -488,7 +488,7 @@ class GroupPoller:
         return {
             name: report
             for name, report in reports.items()
-            if not (report.has_moved or report._is_loading) or name not in self.view.details
+            if not (report.has_moved or report.is_loading) or name not in self.view.details
         }
 
     async def _partitions_by_leader(self, names: Iterable[str]) -> dict[int, Parts]:
@@ -515,7 +515,7 @@ class GroupPoller:
             committed, leaders = self._store.committed(names), await self._partitions_by_leader(names)
             count = sum(len(indexes) for parts in leaders.values() for indexes in parts.values())
             spent += count
-            schedule.asked += count
+            schedule.requested += count
             schedule.spend(spent, self.pace)
             unchanged = await self._store.write(self._store.unchanged_offsets_in_steps(names))
             responses = await asyncio.gather(

@@ -93,7 +93,7 @@ class GroupProblems:
 
     def __init__(self) -> None:
         self._assessments: dict[str, _ExplainedAssessment] = {}
-        self._limits = NO_LIMITS
+        self.limits = NO_LIMITS
         self.judged = 0
         """The number of evaluations of groups that did not appear healthy."""
         self.is_known = True
@@ -120,7 +120,7 @@ class GroupProblems:
             entry = before.get(name)
             if entry is None or entry.found.detail is not detail:
                 self.judged += 1
-                must_run = self._limits._must_run(name)
+                must_run = self.limits._must_run(name)
                 found = assess_group(detail, entry and entry.found, view.watched_s, must_run=must_run)
                 if _awaits_commit_log(detail, view):
                     found = _without_new_stall(found, entry and entry.found)
@@ -137,7 +137,7 @@ class GroupProblems:
         """Return whether all groups have been read well enough to rule out hidden problems."""
         self._has_seen_all = view.is_listed and (self._has_seen_all or len(view.details) >= len(view.by_name))
         is_incomplete = not self._has_seen_all or bool(
-            view.stale_coordinators or view.offline or view._failing_coordinators
+            view.stale_coordinators or view.offline or view.failing_coordinators
         )
         if is_incomplete or any(entry.found.is_undecided for entry in self._assessments.values()):
             return False
@@ -158,7 +158,7 @@ def _may_hide_problem(detail: GroupDetail, view: GroupsSnapshot) -> bool:
 
 def _awaits_commit(detail: GroupDetail) -> bool:
     """Return whether a group was just found far behind, so that its next commit may show that it is too slow."""
-    activity = detail._activity
+    activity = detail.activity
     if not activity.awaits_commit or activity.stuck or activity.restarted or not is_far_behind(detail):
         return False
     return (detail.read_at or 0.0) - (detail.steady_since or 0.0) < MIN_STALL_TIMEOUT_S
@@ -167,7 +167,7 @@ def _awaits_commit(detail: GroupDetail) -> bool:
 def _awaits_commit_log(detail: GroupDetail, view: GroupsSnapshot) -> bool:
     """Return whether the traffic limit delays the read that tells a stuck group from one that rarely commits."""
     return (
-        detail.name in view._pending_logs
+        detail.name in view.pending_logs
         and needs_commit_interval(detail)
         and all(part.standing.for_s < _MAX_LOG_WAIT_S for part in detail.parts or () if part.standing)
     )
@@ -231,7 +231,7 @@ def _can_skip(detail: GroupDetail) -> bool:
     """Return whether the group needs no assessment because it appears healthy or has no data."""
     if detail.read_at is None or not detail.parts or detail.standby_of is not None:
         return True
-    activity = detail._activity
+    activity = detail.activity
     if activity.loss or activity.unstarted or activity.stuck or activity.overdue_s:
         return False
     return appears_healthy(detail) and not detail.lost and (detail.behind_s or 0.0) < FAR_BEHIND_S
@@ -304,7 +304,7 @@ def _lost_record_problems(detail: GroupDetail, *, must_run: bool) -> Iterator[Pr
         else []
     )
     kind, lost = ProblemKind.GROUP_LOSING_RECORDS, sum(part.lost or 0 for part in affected)
-    if (loss := detail._activity.loss) and not is_disposable(detail):
+    if (loss := detail.activity.loss) and not is_disposable(detail):
         yield _build_problem(kind, Severity.RED, detail, loss.at, lost=lost + loss.records)
     elif affected and has_members(detail):
         problem = _build_problem(
@@ -347,7 +347,7 @@ def _stopped_group_notes(detail: GroupDetail, parts: Sequence[GroupPartition]) -
 
 def _overdue_commit_notes(detail: GroupDetail) -> Iterator[Problem]:
     """Yield a note for a stall from before monitoring began. A watcher that saw all of it may have paged for it."""
-    if (waited_s := detail._activity.overdue_s) and not is_disposable(detail):
+    if (waited_s := detail.activity.overdue_s) and not is_disposable(detail):
         since = (detail.read_at or 0.0) - waited_s
         time_lag_s = max(waited_s, as_consumed(detail).behind_s or 0.0)
         note = _build_problem(ProblemKind.GROUP_BEHIND, Severity.NOTE, detail, since, behind_s=time_lag_s)

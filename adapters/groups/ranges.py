@@ -55,7 +55,7 @@ class EndTimes:
         (first, last), (since, until) = self._ends[after - 1 : after + 1], self._ats[after - 1 : after + 1]
         return WriteTimeEstimate(since + (offset - first) / (last - first) * (until - since), until - since)
 
-    def _absent_at(self, offset: int) -> float:
+    def absent_at(self, offset: int) -> float:
         after = bisect_right(self._ends, offset)
         return self._ats[after - 1] if after else -inf
 
@@ -122,10 +122,10 @@ class OffsetRangeCache:
         times = self._times.get(key)
         return None if times is None else times.written(offset)
 
-    def _absent_at(self, key: TopicPartition, offset: int) -> float:
+    def absent_at(self, key: TopicPartition, offset: int) -> float:
         """Return the last time at which the record at the offset did not exist yet, or minus infinity."""
         times = self._times.get(key)
-        return -inf if times is None else times._absent_at(offset)
+        return -inf if times is None else times.absent_at(offset)
 
     def seen_at(self, key: TopicPartition, offset: int) -> float:
         """Return a time at which the record at the offset already existed, or infinity."""

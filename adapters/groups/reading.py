@@ -52,7 +52,7 @@ class GroupReport:
     """Whether the group has hidden topics, or may have: no offsets were returned and the principal cannot see
     all topics.
     """
-    _is_loading: bool = False
+    is_loading: bool = False
     """Whether the broker has just become the coordinator, and is still loading the group."""
 
 
@@ -213,7 +213,7 @@ def _build_report(
         offsets if isinstance(offsets, dict) else None,
         str(errors[0]) if errors else None,
         ErrorCode.NOT_COORDINATOR in codes,
-        _is_loading=ErrorCode.COORDINATOR_LOAD_IN_PROGRESS in codes,
+        is_loading=ErrorCode.COORDINATOR_LOAD_IN_PROGRESS in codes,
         is_partial=isinstance(description, RequestError)
         and description.code == ErrorCode.TOPIC_AUTHORIZATION_FAILED,
     )
@@ -223,10 +223,10 @@ async def find_topic_consumers(
     link: Link, groups: Sequence[GroupListing], topic: str, indexes: Sequence[int]
 ) -> tuple[set[str], str | None]:
     """Return which of one coordinator's groups consume the topic, and the reason if any could not be checked."""
-    return await _find_consumers(link, groups, {topic: indexes})
+    return await find_consumers(link, groups, {topic: indexes})
 
 
-async def _find_consumers(
+async def find_consumers(
     link: Link, groups: Sequence[GroupListing], parts: Mapping[str, Sequence[int]]
 ) -> tuple[set[str], str | None]:
     """Do what `find_topic_consumers` does for several topics at once."""

@@ -44,7 +44,7 @@ class GroupPollSchedule:
 
     def __init__(self, least_s: float) -> None:
         self.due_at = time.monotonic() + START_S
-        self.asked = 0
+        self.requested = 0
         """The number of partitions queried in this cycle."""
         self.lasts_s = self.least_s = least_s
         self._ends_at = 0.0
@@ -72,8 +72,8 @@ class GroupPollSchedule:
                 by_coordinator[group.coordinator].append(group)
             if not by_coordinator:
                 return []
-            self.lasts_s = max(self.least_s, min(MAX_CYCLE_S, self.asked / _AVERAGE_PARTITIONS_PER_S))
-            self._remaining, self._ends_at, self.asked = (
+            self.lasts_s = max(self.least_s, min(MAX_CYCLE_S, self.requested / _AVERAGE_PARTITIONS_PER_S))
+            self._remaining, self._ends_at, self.requested = (
                 dict(by_coordinator),
                 now + self.lasts_s * max(1.0, pace),
                 0,
@@ -90,7 +90,7 @@ class GroupPollSchedule:
             del self._remaining[broker]
         return [group for group in batch if group.name not in shown]
 
-    def _wait_s(self) -> float:
+    def wait_s(self) -> float:
         """Return the seconds until the next batch is due, or infinity if there were no groups to start a cycle."""
         now = time.monotonic()
         if self._remaining:

@@ -52,7 +52,7 @@ class GroupsSnapshot:
     """How long a one-off command observed the groups, or None if they are monitored continuously."""
     offline: frozenset[str] = frozenset()
     """Groups whose partition of `__consumer_offsets` has no leader; they are as they were last seen."""
-    _pending_logs: frozenset[str] = frozenset()
+    pending_logs: frozenset[str] = frozenset()
     """The groups whose commit log is waiting for the traffic limit."""
 
     @property
@@ -65,15 +65,15 @@ class GroupsSnapshot:
         return group.coordinator in self.stale_coordinators or group.name in self.offline
 
     @property
-    def _failing_coordinators(self) -> set[int | None]:
+    def failing_coordinators(self) -> set[int | None]:
         """Return the brokers that failed to report their groups' members and offsets, even if they list them."""
         # This is `JobKind.GROUPS`, whose module the first frame does without.
         return {fault.broker for fault in self.faults if fault.what == "groups"}
 
-    def _is_unread(self, name: str) -> bool:
+    def is_unread(self, name: str) -> bool:
         """Return whether the latest attempt to read a listed group failed."""
         group = self.by_name.get(name)
-        return group is not None and (self.is_stale(group) or group.coordinator in self._failing_coordinators)
+        return group is not None and (self.is_stale(group) or group.coordinator in self.failing_coordinators)
 
 
 EMPTY_GROUPS: Final = GroupsSnapshot()

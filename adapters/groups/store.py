@@ -85,7 +85,7 @@ class GroupStore:
 
     def __init__(self) -> None:
         self.view = GroupsSnapshot()
-        self.in_sight: Collection[str] = frozenset()
+        self.visible: Collection[str] = frozenset()
         """The visible groups, which are never evicted."""
         self.last_active: dict[str, LastActive] = {}
         """Groups that an earlier run saw with members. The next report moves them to the ledger."""
@@ -108,7 +108,7 @@ class GroupStore:
         self._failures: dict[tuple[str, str], ReadFailure] = {}
         self._clock_offset_s = _clock_offset_s()
 
-    def _use_ledger(self, ledger: ActivityLedger) -> None:
+    def use_ledger(self, ledger: ActivityLedger) -> None:
         """Continue the histories in `ledger`, which outlives this store."""
         self._ledger, self._series = ledger, {}
 
@@ -174,14 +174,14 @@ class GroupStore:
         self._publish_lists(expected, is_new=has_changed)
         self._ledger.drop_deleted(self.view, self._is_offline, time.time())
 
-    def _vanished(self, broker: int, groups: Collection[GroupListing]) -> list[GroupListing]:
+    def vanished(self, broker: int, groups: Collection[GroupListing]) -> list[GroupListing]:
         """Return the groups that the broker listed before, but that are not in its new list."""
         names = {group.name for group in groups}
         return [group for group in self.coordinated_by(broker) if group.name not in names]
 
-    def _with_moves(self, moving: Collection[GroupListing], listing: Steps[None]) -> Steps[None]:
+    def with_moves(self, moving: Collection[GroupListing], listing: Steps[None]) -> Steps[None]:
         """Run `list_in_steps` for a list that omits groups which another broker is taking over."""
-        self._lists._expect_move(moving)
+        self._lists.expect_move(moving)
         yield from listing
 
     def fail_list(self, broker: int, fault: ReadFailure, expected: Collection[int]) -> None:
@@ -262,7 +262,7 @@ class GroupStore:
         self.last_active = {}
         for name, report in told.items():
             is_gone = self.view.is_listed and name not in self.view.by_name
-            if not is_gone and (has_members or name not in self.in_sight or name not in self._reports):
+            if not is_gone and (has_members or name not in self.visible or name not in self._reports):
                 uncommitted = [] if topics is None else (yield from find_uncommitted(report, topics))
                 self._reports[name] = _TimedReport(report, read_at, uncommitted)
                 self._ledger.follow_members(
@@ -293,7 +293,7 @@ class GroupStore:
             series, unchanged = self._series.get(name, {}), dict(self.offsets_of(name))
             for key, committed in self.offsets_of(name).items():
                 if (known := series.get(key)) is not None and known.committed != committed.offset:
-                    if known._is_late:
+                    if known.is_late:
                         unchanged[key] = Committed(known.committed)
                     else:
                         del unchanged[key]
@@ -347,11 +347,11 @@ class GroupStore:
                 if is_new:
                     series[key] = LagSeries(record.progress_of(key))
                 known = series[key]
-                offset = commit.offset if commit.told_lag is None else known._share_position(commit, end)
+                offset = commit.offset if commit.told_lag is None else known.share_position(commit, end)
                 sample = Sample(at, offset, end, commit.lag(end, start or 0), start)
                 if not is_new and offset != known.committed:
                     moved.add(key[0])
-                    if skipped := known._track_skips(sample):
+                    if skipped := known.track_skips(sample):
                         record.note_loss(key[0], skipped, time.time())
                 known.add(sample)
                 if pace.is_over():
@@ -372,7 +372,7 @@ class GroupStore:
         for name in names:
             positions.update((yield from self._unchecked_offsets(name)))
             for key, series in self._series.get(name, {}).items():
-                if series._may_need_fetch(time.monotonic()):
+                if series.may_need_fetch(time.monotonic()):
                     offset = series.next_fetch_offset(self._ranges.written(key, series.first_unread))
                     if offset is not None:
                         positions.add(PartitionOffset(*key, offset))
@@ -400,10 +400,10 @@ class GroupStore:
                     self._mark_dirty((name,))
                 yield
             for key, series in self._series.get(name, {}).items():
-                record = found.get(PartitionOffset(*key, series.asked))
+                record = found.get(PartitionOffset(*key, series.requested_offset))
                 if record is not None:
                     series.set_first_record(record)
-                    series._correct_write_time(key, self._ranges)
+                    series.correct_write_time(key, self._ranges)
                     self._mark_dirty((name,))
                 if pace.is_over():
                     yield
@@ -426,7 +426,7 @@ class GroupStore:
         )
         detail = self.view.details.get(name)
         if detail is not None and stopped_before_monitoring(detail) and habits.last_active is not None:
-            record.stopped = habits._stop(time.time())
+            record.stopped = habits.stop(time.time())
         self._mark_dirty((name,))
         yield
 
@@ -489,7 +489,7 @@ class GroupStore:
         self._publish(details=details)
         excess = self._cached_partitions - MAX_CACHED_PARTITIONS
         if excess > 0:
-            protected = {*rebuilt, *self.in_sight}
+            protected = {*rebuilt, *self.visible}
             oldest = (name for name, detail in details.items() if detail.parts and name not in protected)
             self._evict_groups(list(islice(oldest, 1 + len(details) * excess // self._cached_partitions)))
 
@@ -568,9 +568,9 @@ class GroupStore:
         if self._failures.pop((what, where), None) is not None:
             self._publish(faults=tuple(self._failures.values()))
 
-    def _set_pending_logs(self, names: frozenset[str]) -> None:
-        if names != self.view._pending_logs:
-            self._publish(_pending_logs=names)
+    def set_pending_logs(self, names: frozenset[str]) -> None:
+        if names != self.view.pending_logs:
+            self._publish(pending_logs=names)
 
     def _publish(self, **changed: object) -> None:
         """Replace the snapshot with a new revision that has these fields changed."""

@@ -54,8 +54,8 @@ def judge(detail: GroupDetail, watched_s: float | None = None, *, must_run: bool
     """Return a group's progress. `watched_s` is the length of a one-off observation."""
     stuck, stopped, behind = list[GroupPartition](), list[GroupPartition](), list[GroupPartition]()
     lags: set[int | None] = set()
-    away_s = absent_s(detail)
-    is_gone = not has_members(detail) and (away_s is None or away_s >= FAR_BEHIND_S)
+    absence_s = absent_s(detail)
+    is_gone = not has_members(detail) and (absence_s is None or absence_s >= FAR_BEHIND_S)
     for chunk in step_chunks((yield from select_consumed(detail))):
         lags.update(part.lag for part in chunk)
         stuck += (part for part in chunk if part.standing and is_stuck(part, detail, watched_s))
@@ -64,7 +64,7 @@ def judge(detail: GroupDetail, watched_s: float | None = None, *, must_run: bool
         yield
     if stuck := stuck + stuck_before_first_commit(detail):
         return Verdict(GroupProgress.STALLED, stuck)
-    if stopped and (must_run or is_expected_back(detail) or not detail._activity.losing_ground):
+    if stopped and (must_run or is_expected_back(detail) or not detail.activity.losing_ground):
         return Verdict(GroupProgress.STALLED, stopped, has_stopped=True)
     if behind:
         return Verdict(_trend(detail, behind, is_one_off=watched_s is not None), behind)
@@ -77,21 +77,21 @@ def group_status(detail: GroupDetail) -> LagStatus | None:
     """Return the worst status of the partitions that a group reads, including those that it has yet to commit."""
     status = as_consumed(detail).status
     is_stuck_without_joining = (
-        status is LagStatus.STOPPED and detail.manned_at is None and detail._activity.stuck
+        status is LagStatus.STOPPED and detail.manned_at is None and detail.activity.stuck
     )
     return LagStatus.STALLED if is_stuck_without_joining or stuck_before_first_commit(detail) else status
 
 
 def is_stuck(part: GroupPartition, detail: GroupDetail, watched_s: float | None = None) -> bool:
     """Return whether a partition's consumer has run for too long without a commit, even if it has left since."""
-    if part.standing and (part.topic, part.index) in detail._activity.stuck and is_overdue(part):
+    if part.standing and (part.topic, part.index) in detail.activity.stuck and is_overdue(part):
         return has_members(detail) or (part.standing.for_s < ABANDONED_S and not is_disposable(detail))
     return part.status in _BLOCKED and has_members(detail) and is_stalled_too_long(part, detail, watched_s)
 
 
 def stuck_before_first_commit(detail: GroupDetail) -> list[GroupPartition]:
     """Return the assigned partitions without an offset in which records have waited for too long."""
-    parts = map(as_stalled, detail._activity.unstarted)
+    parts = map(as_stalled, detail.activity.unstarted)
     return [
         part for part in parts if is_stuck(part, detail) and (part.topic, part.index) in detail.uncommitted
     ]
@@ -131,7 +131,7 @@ def has_finished_run(detail: GroupDetail) -> bool:
     """Return whether a job has just caught up and left, going by the produce rate instead of record timestamps."""
     if has_members(detail) or detail.manned_at is None or (absent_s(detail) or 0.0) >= FAR_BEHIND_S:
         return False
-    parts, activity = as_consumed(detail).parts, detail._activity
+    parts, activity = as_consumed(detail).parts, detail.activity
     if not parts or detail.is_partial or activity.stuck or activity.restarted:
         return False
     return all(
@@ -148,7 +148,7 @@ def _has_stopped(part: GroupPartition, detail: GroupDetail) -> bool:
 
 def _trend(detail: GroupDetail, behind: Sequence[GroupPartition], *, is_one_off: bool) -> GroupProgress:
     """Judge a group that is far behind. Only commits show its speed: the lag of a finished job grows too."""
-    activity, has_just_committed = detail._activity, any(part.standing is None for part in behind)
+    activity, has_just_committed = detail.activity, any(part.standing is None for part in behind)
     if not (has_members(detail) or is_recently_active(detail) or activity.losing_ground):
         return GroupProgress.UNKNOWN
     if activity.was_slow and activity.awaits_commit and has_finished_run(detail):

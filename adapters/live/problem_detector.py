@@ -176,7 +176,7 @@ class ProblemDetector:
             from ktui._adapters.groups.problems import GroupProblems
 
             self._groups = GroupProblems()
-        self._groups._limits = self.limits
+        self._groups.limits = self.limits
         return self._groups.detect(groups, snapshot, connector_problems.problem_keys_by_group(connectors))
 
     def _check_snapshot(self, snapshot: ClusterSnapshot, now: float) -> None:

@@ -200,6 +200,6 @@ def _assigned_topics(detail: GroupDetail) -> frozenset[str]:
     The lag on a topic that the group no longer consumes would grow forever.
     """
     description = detail.seen
-    if description is None or not description._is_assigned:
+    if description is None or not description.is_assigned:
         return frozenset()
     return frozenset(topic for member in description.members for topic in member.assigned or ())

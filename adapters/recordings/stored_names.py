@@ -39,7 +39,7 @@ STORED_NAMES: Final[Mapping[type, str]] = {event_class: name for name, event_cla
 PORTABLE_BYTES: Final = frozenset({(events.TopicState, "id"), (Topic, "id")})
 """The `bytes` fields that have the same meaning in every process. No other `bytes` field can be recorded."""
 NEVER_WRITTEN: Final = frozenset(
-    {(Connector, "config"), (GroupDetail, "_activity"), (Controller, "may_be_earlier")}
+    {(Connector, "config"), (GroupDetail, "activity"), (Controller, "may_be_earlier")}
 )
 """The fields that are left out of recordings. Any connector config can hold a password, whatever its name.
 

@@ -18,8 +18,8 @@ from ktui._adapters.groups.model import EMPTY_STATES, REBALANCING_STATES, GroupL
 from ktui._adapters.groups.reading import (
     GROUPS_PER_REQUEST,
     GroupReport,
-    _find_consumers,
     batches,
+    find_consumers,
     read_groups,
 )
 from ktui._adapters.groups.requests.list_groups import list_groups
@@ -166,7 +166,7 @@ class GroupScan:
             return
         found: list[GroupListing] = []
         for batch in batches(groups, GROUPS_PER_REQUEST):
-            names, reason = await _find_consumers(link, batch, self._partitions)
+            names, reason = await find_consumers(link, batch, self._partitions)
             self._note(reason)
             found += [group for group in batch if group.name in names]
         found.sort(key=lambda group: group.state in EMPTY_STATES)

@@ -118,7 +118,7 @@ def _rests_on_old_data(observation: Sighting, state: ClusterState) -> bool:
     """Return whether a group's problem is listed only as it was last seen, so that its pending period must pause."""
     is_about_group = observation.kind in LAG_KINDS or observation.kind == ProblemKind.GROUP_LOSING_RECORDS
     return (
-        is_about_group and not observation.is_explained and state.groups._is_unread(observation.subject or "")
+        is_about_group and not observation.is_explained and state.groups.is_unread(observation.subject or "")
     )
 
 
@@ -207,7 +207,7 @@ class ClusterWatcher:
             is_alone=self.orders.is_alone,
             _log=self.orders.say,
         )
-        cluster.groups._use_ledger(self._active_groups._ledger)
+        cluster.groups.use_ledger(self._active_groups._ledger)
         async with asyncio.TaskGroup() as tasks:
             tasks.create_task(self._active_groups.run(lambda: cluster.pictures.picture))
             tasks.create_task(supervise_watch("metrics", self._exporter.run, cluster.pictures))

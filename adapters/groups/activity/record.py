@@ -103,14 +103,14 @@ class GroupRecord:
         if behind_s is not None and behind_s < NORMAL_TIME_LAG_S and not self.unstarted.waiting:
             self.ground, self.lasting, self.interruptions.resumptions = {}, (), 0
             return replace(
-                detail, past=self.lags, _activity=NO_ACTIVITY if activity == NO_ACTIVITY else activity
+                detail, past=self.lags, activity=NO_ACTIVITY if activity == NO_ACTIVITY else activity
             )
         activity = yield from self._follow_stalls(detail, parts, activity)
         activity = yield from self._follow_speed(parts, activity)
         if (resumed_at := self.interruptions.trend_start + clock_offset_s) > -inf:
             is_recent = (detail.read_at or 0.0) - resumed_at < CHURN_STALL_TIMEOUT_S
             activity = activity._replace(resumed_at=resumed_at, is_settling=is_recent)
-        detail = replace(detail, past=self.lags, _activity=activity)
+        detail = replace(detail, past=self.lags, activity=activity)
         if behind_s is None or behind_s >= FAR_BEHIND_S:
             verdict = yield from judge(detail)
             if verdict.progress is GroupProgress.LOSING_GROUND:

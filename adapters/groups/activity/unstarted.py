@@ -40,7 +40,7 @@ class Unstarted:
         now: float,
     ) -> Steps[None]:
         """Record a sample. `keys` also has the empty partitions, which `detail.uncommitted` omits."""
-        is_described = detail.seen is not None and detail.seen._is_assigned
+        is_described = detail.seen is not None and detail.seen.is_assigned
         filled = set(detail.uncommitted)
         owned, busy = yield from _find_owners((detail.parts or ()) if keys else ())
         before, waited, checked = self.ends, self.waiting, self.check_at

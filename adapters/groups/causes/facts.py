@@ -137,7 +137,7 @@ class PartitionFacts:
     """The partition's size as a fraction of its retention limit, or None if it has no limit or was not measured."""
     reported_lag: int | None = None
     """The lag that the coordinator reports for a share group, whose committed offset trails its acknowledgements."""
-    _jump: Jump | None = None
+    jump: Jump | None = None
     """A recent commit that jumped over offsets that are deleted now."""
 
     @property
@@ -149,7 +149,7 @@ class PartitionFacts:
         """Return the committed offset or, without one, the offset from which the member is sure to receive records."""
         if self.committed is None:
             return self.begins_at
-        return Committed(self.committed, self.reported_lag)._position(self.end or 0)
+        return Committed(self.committed, self.reported_lag).position(self.end or 0)
 
     @cached_property
     def lag(self) -> int:

@@ -44,9 +44,9 @@ class StuckRecordEvidence:
     """Whether enough commits were seen to know the commit interval."""
     committed: int | None = None
     """The committed offset, set only if it points to a transaction marker or a compaction gap."""
-    _has_left: bool = False
+    has_left: bool = False
     """Whether the consumers that were stuck are gone."""
-    _may_have_hung: bool = False
+    may_have_hung: bool = False
     """Whether they stopped on several partitions at once, which one bad record in each is unlikely to explain."""
 
 
@@ -68,7 +68,7 @@ class MemberChurnEvidence:
     within_s: float
     is_at_one_record: bool = False
     """Whether none of the members got past the reported record."""
-    _uncommitted: tuple[TopicPartition, ...] = ()
+    uncommitted: tuple[TopicPartition, ...] = ()
     """The partitions with records but no committed offset, in topics on which the group does commit."""
 
 
@@ -99,7 +99,7 @@ class NoMembersEvidence:
     unread: int
     has_others: bool = False
     """Whether the group has members, none of which is assigned the partitions."""
-    _is_not_ready: bool = False
+    is_not_ready: bool = False
     """Whether it is a Streams group whose coordinator cannot assign tasks."""
 
 
@@ -132,7 +132,7 @@ class LostRecordsEvidence:
     """The time when the next records may be deleted, or None if that depends on the partition's size."""
     older_than: float | None = None
     """A time before which all the lost records were written."""
-    _is_skipped: bool = False
+    is_skipped: bool = False
     """Whether the evidence is only that a commit jumped over `count` records that are deleted now."""
 
 
@@ -145,7 +145,7 @@ class BeyondEndEvidence:
 
 
 @frozen
-class _MissingSourceEvidence:
+class MissingSourceEvidence:
     """The evidence that a streams group's source topic does not exist (`missing-source-topic`)."""
 
     is_running: bool
@@ -154,7 +154,7 @@ class _MissingSourceEvidence:
 Evidence = (
     StuckRecordEvidence | OpenTransactionEvidence | MemberChurnEvidence | ThroughputEvidence
     | NoMembersEvidence | BrokerEvidence | RebalanceEvidence | LostRecordsEvidence | BeyondEndEvidence
-    | _MissingSourceEvidence
+    | MissingSourceEvidence
 )  # fmt: skip
 
 
@@ -172,4 +172,4 @@ class Finding:
     since: float | None = None
     is_share_group: bool = False
     """Whether the advice must be for a share group."""
-    _last_commit: LastCommit | None = field(default=None, compare=False)
+    last_commit: LastCommit | None = field(default=None, compare=False)

@@ -31,11 +31,11 @@ class GroupPartitionHistory:
         self.ends: list[OffsetMove] = []
         self.committed: int | None = None
         self._was_polled = False
-        self._jumps = Jumps()
+        self.jumps = Jumps()
 
     def _add_move(self, at: float, offset: int) -> None:
         if self.committed is not None:
-            self._jumps.take(at, self.committed, offset)
+            self.jumps.take(at, self.committed, offset)
         self.moves.append(OffsetMove(at, offset))
 
     def take_past(self, commits: Iterable[OffsetMove]) -> None:

@@ -311,7 +311,7 @@ class GroupInspection:
             if not history.ends:
                 new.add(key)
             history.take_end(OffsetMove(now, bound.end))
-            history._jumps.take_start(bound.start)
+            history.jumps.take_start(bound.start)
             if pace.is_over():
                 yield
                 pace.restart()
@@ -384,7 +384,7 @@ class GroupInspection:
             ends=tuple(history.ends),
             watched_s=state.now - max(self._began_at, history.watched_from),
             reported_lag=None if committed is None else committed.told_lag,
-            _jump=history._jumps.over(start or 0, state.now),
+            jump=history.jumps.over(start or 0, state.now),
         )
 
 

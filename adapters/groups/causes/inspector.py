@@ -288,7 +288,7 @@ def _lagging_partitions(parts: Sequence[PartitionFacts]) -> Steps[list[Partition
     """Return the partitions that have lag, may have skipped records or await their first commit, largest lag first."""
     found, pace = [], StepTimer()
     for part in parts:
-        if part.lag or part._jump or _awaits_first_commit(part):
+        if part.lag or part.jump or _awaits_first_commit(part):
             found.append(part)
         if pace.is_over():
             yield

@@ -22,11 +22,11 @@ from ktui._adapters.groups.causes.finding import (
     LagCause,
     LostRecordsEvidence,
     MemberChurnEvidence,
+    MissingSourceEvidence,
     NoMembersEvidence,
     OpenTransactionEvidence,
     RebalanceEvidence,
     StuckRecordEvidence,
-    _MissingSourceEvidence,
 )
 from ktui._adapters.groups.causes.jumps import Jump
 from ktui._adapters.groups.causes.last_commit import LastCommit, last_commit
@@ -61,7 +61,7 @@ def diagnose_lag(facts: GroupFacts) -> tuple[Finding, ...]:
     for finding in (finding for rule in rules for finding in rule(facts)):
         commit = _last_commit_of(finding, facts)
         new = None if commit in described else commit
-        findings.append(replace(finding, is_share_group=facts.is_share_group, _last_commit=new))
+        findings.append(replace(finding, is_share_group=facts.is_share_group, last_commit=new))
         described.add(commit)
     return tuple(findings)
 
@@ -75,7 +75,7 @@ def _last_commit_of(finding: Finding, facts: GroupFacts) -> LastCommit | None:
 def _find_missing_sources(facts: GroupFacts) -> Iterator[Finding]:
     """Yield a finding for each source topic of a streams group that does not exist."""
     for topic in facts.missing_sources:
-        yield Finding(LagCause.MISSING_SOURCE_TOPIC, _MissingSourceEvidence(bool(facts.members)), topic)
+        yield Finding(LagCause.MISSING_SOURCE_TOPIC, MissingSourceEvidence(bool(facts.members)), topic)
 
 
 def find_broker_issues(facts: GroupFacts) -> Iterator[Finding]:
@@ -95,10 +95,10 @@ def find_lost_records(facts: GroupFacts) -> Iterator[Finding]:
         if count:
             lost = LostRecordsEvidence(count, older_than=None if unread is None else unread.at)
             yield _partition_finding(part, LagCause.RECORDS_LOST, lost, offset=part.committed)
-        elif part._jump is not None and (skipped := _skipped_records(facts, part)):
-            lost = LostRecordsEvidence(skipped, _is_skipped=True)
+        elif part.jump is not None and (skipped := _skipped_records(facts, part)):
+            lost = LostRecordsEvidence(skipped, is_skipped=True)
             yield _partition_finding(
-                part, LagCause.RECORDS_LOST, lost, offset=part._jump.before, since=part._jump.at
+                part, LagCause.RECORDS_LOST, lost, offset=part.jump.before, since=part.jump.at
             )
         elif unread is not None and (soon := _imminent_loss(part, unread.at, facts.now)) is not None:
             yield _partition_finding(part, LagCause.RECORDS_LOST, soon, offset=unread.offset, since=unread.at)
@@ -106,7 +106,7 @@ def find_lost_records(facts: GroupFacts) -> Iterator[Finding]:
 
 def _unexplained_jump(facts: GroupFacts, part: PartitionFacts) -> Jump | None:
     """Return the partition's jump over deleted offsets, unless Kafka Streams' purging or a reset explains it."""
-    jump = part._jump
+    jump = part.jump
     if jump is None or is_purged(part.topic):
         return None
     earlier = [roster for roster in facts.rosters if roster.at <= jump.at]
@@ -205,10 +205,10 @@ def find_member_churn(facts: GroupFacts) -> Iterator[Finding]:
             finding = replace(
                 finding, topic=part.topic, partition=part.index, offset=record.offset, key=record.key
             )
-        elif evidence._uncommitted and not any(
+        elif evidence.uncommitted and not any(
             part.committed is not None and exceeds_stall_timeout(part, facts.now) for part in unread
         ):
-            topic, index = evidence._uncommitted[0]
+            topic, index = evidence.uncommitted[0]
             finding = replace(finding, topic=topic, partition=index)
         yield finding
 
@@ -268,7 +268,7 @@ def find_unassigned_topics(facts: GroupFacts) -> Iterator[Finding]:
             by_topic[part.topic].append(part)
     for topic, parts in by_topic.items():
         evidence = NoMembersEvidence(
-            sum(part.lag for part in parts), has_others=True, _is_not_ready=facts.state == "NotReady"
+            sum(part.lag for part in parts), has_others=True, is_not_ready=facts.state == "NotReady"
         )
         read_at = max((part.moves[-1].at for part in parts if part.moves), default=None)
         partition = parts[0].index if len(parts) == 1 else None
@@ -292,8 +292,8 @@ def find_stuck_records(facts: GroupFacts) -> Iterator[Finding]:
                 has_begun=part.committed is not None,
                 is_pause_known=part.usual_pause_s is not None,
                 committed=None if part.committed == part.unread.offset else part.committed,
-                _has_left=has_left,
-                _may_have_hung=has_left and len(stuck) > 1,
+                has_left=has_left,
+                may_have_hung=has_left and len(stuck) > 1,
             ),
             part.topic,
             part.index,

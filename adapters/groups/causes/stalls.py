@@ -82,16 +82,14 @@ def partitions_by_member(facts: GroupFacts) -> Iterable[list[PartitionFacts]]:
     return by_owner.values()
 
 
-def is_busy_elsewhere(
-    parts: Sequence[PartitionFacts], standing: Sequence[PartitionFacts], now: float
-) -> bool:
-    """Return whether the member of the stalled partitions (`standing`) is working through lag in another one.
+def is_busy_elsewhere(parts: Sequence[PartitionFacts], stalled: Sequence[PartitionFacts], now: float) -> bool:
+    """Return whether the member of the stalled partitions (`stalled`) is working through lag in another one.
 
     Such a member processes its partitions one after the other and lags on all of them.
     """
     return any(
         has_paused(part, now) or time_lag_s(part, now) >= BEHIND_S
-        for part in _advanced_since_stall(parts, standing, now)
+        for part in _advanced_since_stall(parts, stalled, now)
     )
 
 

@@ -80,15 +80,15 @@ def _throughput_from_rare_commits(parts: Sequence[PartitionFacts], now: float) -
     return MemberThroughput(written, read, None) if is_behind and 0 < read < _SLOW_SHARE * written else None
 
 
-def has_enough_commits(moments: Sequence[float]) -> bool:
+def has_enough_commits(times: Sequence[float]) -> bool:
     """Return whether these commit times are numerous enough, and span enough time, to compute rates."""
-    return len(moments) >= MIN_COMMITS and moments[-1] - moments[0] >= MIN_WINDOW_S
+    return len(times) >= MIN_COMMITS and times[-1] - times[0] >= MIN_WINDOW_S
 
 
-def may_fall_behind(parts: Sequence[PartitionFacts], moments: Sequence[float]) -> bool:
+def may_fall_behind(parts: Sequence[PartitionFacts], times: Sequence[float]) -> bool:
     """Return whether the lag after the last commit exceeds both that after the first and a few seconds of writes."""
-    lag = _lag_at(parts, moments[-1])
-    return lag > max(_lag_at(parts, moments[0]), _NEGLIGIBLE_LAG_S * sum(map(written_per_s, parts)))
+    lag = _lag_at(parts, times[-1])
+    return lag > max(_lag_at(parts, times[0]), _NEGLIGIBLE_LAG_S * sum(map(written_per_s, parts)))
 
 
 def commit_times(parts: Sequence[PartitionFacts], now: float) -> list[float]:

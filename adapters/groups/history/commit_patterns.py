@@ -69,23 +69,23 @@ class GroupCommitPatterns(NamedTuple):
     returns: tuple[float, ...] = ()
     """The times at which a member joined the empty group, oldest first."""
 
-    def _stop(self, now: float) -> LastActive | None:
+    def stop(self, now: float) -> LastActive | None:
         """Return when an empty group stopped. A member that has only just left may have hung long before."""
         active = self.last_active
         if active is None or not self.of or now - active.at >= FAR_BEHIND_S:
             return active
         return active._replace(at=max(pattern.moved_at for pattern in self.of.values()))
 
-    def _date(self, detail: GroupDetail) -> GroupDetail:
+    def date(self, detail: GroupDetail) -> GroupDetail:
         """Add to one sample of an empty group when it stopped, and how long an overdue offset has stood still."""
-        if (active := self._stop(now := detail.read_at or 0.0)) is None:
+        if (active := self.stop(now := detail.read_at or 0.0)) is None:
             return detail
         detail, overdue_s = replace(detail, stopped_at=active.at, assigned_topics=active.topics), 0.0
         for part in consumed_partitions(detail):
             if (pattern := self.of.get((part.topic, part.index))) and pattern.offset == part.committed:
                 stall = Stall(min(now - pattern.moved_at, part.behind_s or 0.0), pattern.paused_s)
                 overdue_s = max(overdue_s, overdue_stall_s(part, stall))
-        return replace(detail, _activity=detail._activity._replace(overdue_s=overdue_s))
+        return replace(detail, activity=detail.activity._replace(overdue_s=overdue_s))
 
 
 ReadCommitPatterns = Callable[[str], Awaitable[GroupCommitPatterns]]
@@ -197,7 +197,7 @@ class CommitPatternQueue:
         """Release the slots of stopped groups that are not in `names` because they were deleted."""
         self._stopped = {name: is_queued for name, is_queued in self._stopped.items() if name in names}
 
-    def _pending(self) -> frozenset[str]:
+    def pending(self) -> frozenset[str]:
         """Return the lagging groups whose log is queued or being read."""
         return frozenset(filter(None, (*self._waiting, self._reading)))
 

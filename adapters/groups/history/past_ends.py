@@ -37,7 +37,7 @@ class PastEnds:
         self._indexes: dict[TopicPartition, TimeIndex] = {}
         self._found: dict[int, dict[TopicPartition, int]] = {}
         self._errors: dict[int, str] = {}
-        self.asked = 0
+        self.requested = 0
         """The number of times looked up so far, summed over the partitions. Each may make a broker read from disk."""
 
     @property
@@ -86,7 +86,7 @@ class PastEnds:
             }
             partitions = [key for key in partitions if key not in failed]
 
-    async def _may_have_records(self, keys: Sequence[TopicPartition]) -> list[TopicPartition]:
+    async def may_have_records(self, keys: Sequence[TopicPartition]) -> list[TopicPartition]:
         """Return those of some other partitions of the same topics that are not known to be empty."""
         ranges = await self._client.offset_ranges(keys, self._leaders) if keys else {}
         return [
@@ -95,7 +95,7 @@ class PastEnds:
 
     async def _look_up(self, keys: Sequence[TopicPartition], at_ms: int) -> set[TopicPartition]:
         """Add the first record at or after a time to each partition's index, and return the partitions that failed."""
-        self.asked += len(keys)
+        self.requested += len(keys)
         results = await self._lookup.find(keys, at_ms)
         known: dict[TopicPartition, KnownResult] = self._collect_values(results)
         for key, result in known.items():

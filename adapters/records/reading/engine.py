@@ -350,8 +350,8 @@ class TailEngine:
                 del self._readers[node]
                 if not task.cancelled() and (error := task.exception()) is not None:
                     raise error
-            elif reader.asked and all(
-                not cursor.is_read or cursor.node(now) != node for cursor in reader.asked
+            elif reader.requested and all(
+                not cursor.is_read or cursor.node(now) != node for cursor in reader.requested
             ):
                 reader.abandon()
         for cursor in context.cursors.values():

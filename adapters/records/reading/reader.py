@@ -93,7 +93,7 @@ class BrokerReader:
     def __init__(self, run: TailContext, node: int, link: Link, lookup: TopicLookup | None = None) -> None:
         """Create a reader. Without `lookup`, it cannot move past a compacted end of the log."""
         self.node = node
-        self.asked: tuple[PartitionCursor, ...] = ()
+        self.requested: tuple[PartitionCursor, ...] = ()
         """The partitions in the in-flight fetch."""
         self._context = run
         self._link = link
@@ -143,8 +143,8 @@ class BrokerReader:
 
     def abandon(self) -> None:
         """Stop waiting for the in-flight fetch. Responses that have already arrived are still scanned."""
-        if self.asked:
-            self.asked = ()
+        if self.requested:
+            self.requested = ()
             self._fetch_timeout.reschedule(asyncio.get_running_loop().time())
 
     def _claim_partitions(self) -> list[PartitionCursor]:
@@ -200,7 +200,7 @@ class BrokerReader:
         await context.budget.ready()
         if (delay_s := self._next_fetch_at - asyncio.get_running_loop().time()) > 0:
             await asyncio.sleep(delay_s)
-        self.asked, sent_at = tuple(cursors), asyncio.get_running_loop().time()
+        self.requested, sent_at = tuple(cursors), asyncio.get_running_loop().time()
         for cursor in cursors:
             cursor.mark_waiting(sent_at)
         self._fetch_timeout = asyncio.timeout(None)
@@ -225,7 +225,7 @@ class BrokerReader:
                 raise
             return None
         finally:
-            self.asked = ()
+            self.requested = ()
         for cursor in cursors:
             cursor.mark_responded()
         if context.spec.follows and 2 * len(response.data) < context.budget.fetch_bytes:
@@ -245,22 +245,22 @@ class BrokerReader:
         # Without a rack, the broker does not redirect to another replica.
         options = self._fetch_options()._replace(max_wait_ms=wait_ms, max_bytes=PROBE_RESPONSE_BYTES, rack="")
         while True:
-            for cursor in self.asked:
+            for cursor in self.requested:
                 cursor.mark_responded()
             await self._context.budget.ready()
-            for cursor in self.asked:
+            for cursor in self.requested:
                 cursor.mark_waiting(asyncio.get_running_loop().time())
             response = await fetch(self._link, self._fetch_topic(), wanted, options)
             self._context.count_bytes(len(response.data))
             if response.parts or response.throttle_ms <= 0:
                 return self._by_partition(response)
-            for cursor in self.asked:
+            for cursor in self.requested:
                 cursor.mark_responded()
             await self._wait_out_throttle(response.throttle_ms / 1000)
 
     async def _find_local(self, offsets: Mapping[TopicPartition, int]) -> set[TopicPartition]:
         """Return the partitions that this broker leads, and whose offset is on its disk."""
-        led = {cursor.partition for cursor in self.asked if cursor.preferred is None}
+        led = {cursor.partition for cursor in self.requested if cursor.preferred is None}
         wanted = {index: offset for (_, index), offset in offsets.items() if index in led}
         if not wanted or self._lookup is None:
             return set()

@@ -42,7 +42,7 @@ def test_problem_continues_after_eviction_or_a_restart(monkeypatch, incident: st
     if is_restart:
         stored = json.dumps(run_steps_sync(encode_ledger(group._book._ledger, group.clock.now, 0.0)))
         group._book = GroupStore()
-        group._book._use_ledger(decode_ledger(json.loads(stored), 0.0))
+        group._book.use_ledger(decode_ledger(json.loads(stored), 0.0))
     else:
         group._book._evict_groups(["g"])
 
@@ -135,7 +135,7 @@ def test_consumer_that_died_while_nobody_watched_is_reported_at_once(monkeypatch
         for progress in group._book._ledger.of("g").progress.values():
             progress.sampled_at += 3_600  # The monotonic clock has stood still.
     else:
-        group._book._use_ledger(group._book._ledger)
+        group._book.use_ledger(group._book._ledger)
 
     assert [problem.key for problem in group.status(3_635)[0]] == ["group-behind:g"]
 

@@ -172,6 +172,6 @@ def test_stall_is_unknown_for_a_while_if_the_traffic_limit_delays_the_commit_log
     detector, stalled = GroupProblems(), part(standing=Stall(stall_s))
     if was_reported:
         detector.detect(view(detail("reports", stalled)), cluster())
-    waiting = replace(view(detail("reports", stalled)), _pending_logs=frozenset({"reports"}))
+    waiting = replace(view(detail("reports", stalled)), pending_logs=frozenset({"reports"}))
     assert [each.kind for each in detector.detect(waiting, cluster())] == [ProblemKind.GROUP_STUCK] * is_stuck
     assert is_stuck or not detector.is_known

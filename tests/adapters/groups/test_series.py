@@ -180,7 +180,7 @@ def test_records_written_between_the_lag_and_the_end_offset_are_no_progress(
     for poll in range(60):
         lag = 500 + (100 - acknowledged) * poll
         end = 1_000 + 100 * poll + jitter.randrange(20)
-        positions.append(series._share_position(Committed(400, lag), end))
+        positions.append(series.share_position(Committed(400, lag), end))
         series.add(Sample(5.0 * poll, positions[-1], end, lag))
 
     assert len(set(positions)) - 1 == moves

@@ -40,7 +40,7 @@ def test_loss_is_listed_for_fifteen_minutes_and_is_saved(monkeypatch, later_lag_
     group = trailing(monkeypatch, later_lag_s, 0, lambda at: members)
     (lost,) = set(losses(group, 300).values())
     stored = json.dumps(run_steps_sync(encode_ledger(group._book._ledger, group.clock.now, 0.0)))
-    group._book._use_ledger(decode_ledger(json.loads(stored), 0.0))
+    group._book.use_ledger(decode_ledger(json.loads(stored), 0.0))
 
     assert 7_700 <= lost <= end_at(0) - end_at(210 - 1_000)
     assert max(at for at, problems in group.watch(1_500, 320) if problems) == pytest.approx(210 + 900, abs=30)

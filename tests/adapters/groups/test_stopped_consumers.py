@@ -256,7 +256,7 @@ def test_one_sample_shows_status_that_a_declared_group_has_stopped(committed_s, 
 @pytest.mark.parametrize("is_declared", [True, False])
 def test_groups_are_unknown_until_the_stop_of_a_declared_group_is_confirmed(monkeypatch, is_declared) -> None:
     group = WatchedGroup(monkeypatch, lambda at: end_at(-400), lambda at: ())
-    group._rules._limits = ProblemLimits(always_running=("g",) if is_declared else ())
+    group._rules.limits = ProblemLimits(always_running=("g",) if is_declared else ())
     for at, problems in group.watch(200.0):
         assert any(one.severity is Severity.RED for one in problems) is (is_declared and at >= 60), at
         assert at == 0 or group._rules.is_known is (not is_declared or at >= 60), at
@@ -266,4 +266,4 @@ def test_hung_member_that_has_just_left_stopped_at_its_last_progress() -> None:
     log = GroupCommitPatterns(
         {("orders", 0): CommitPattern(50, NOW - 330, 5)}, last_active=LastActive(NOW - 30, None)
     )
-    assert log._stop(NOW) == (NOW - 330, None)
+    assert log.stop(NOW) == (NOW - 330, None)

@@ -283,14 +283,14 @@ def test_group_with_more_partitions_than_the_cache_limit_is_still_shown(
         store_group(book, name, None, {("t", index): Committed(5) for index in range(11)})
         assert name in book.view.details
     assert book.view.details.keys() == {"two"}
-    book.in_sight = frozenset({"two", "three"})
+    book.visible = frozenset({"two", "three"})
     store_group(book, "three", None, {("t", index): Committed(5) for index in range(11)})
     assert book.view.details.keys() == {"two", "three"}
 
 
 def test_background_poll_does_not_overwrite_the_details_of_an_on_screen_group() -> None:
     book = GroupStore()
-    book.in_sight = frozenset({"g"})
+    book.visible = frozenset({"g"})
     ours = seen("g", member("m", t=(0,)))
     store_group(book, "g", ours, {("t", 0): Committed(5)})
     book.take_groups({"g": GroupReport(None, {("t", 0): Committed(4)})}, 2.0, shows=False)

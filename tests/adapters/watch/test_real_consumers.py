@@ -118,13 +118,13 @@ def test_group_why_tells_the_story_of_the_page(name: str) -> None:
         assert re.search("last moved|has not moved|has been stuck|has not committed", text), text
         assert first.cause != "records-lost" or first.evidence.count, text
         if kind == "group-stuck":
-            stalled_at = first._last_commit.at if first._last_commit else first.since
+            stalled_at = first.last_commit.at if first.last_commit else first.since
             assert stalled_at - EPOCH == pytest.approx(FAULT_AT, abs=15)
 
 
 @pytest.mark.parametrize(("name", "departures"), [("hung", 1), ("hangs-in-turn", 3), ("back-off-clean", 7)])
 def test_group_why_counts_the_members_that_left_after_the_last_commit(name: str, departures: int) -> None:
-    assert diagnose_lag(diagnose(name, 1_200))[0]._last_commit.departures == departures
+    assert diagnose_lag(diagnose(name, 1_200))[0].last_commit.departures == departures
 
 
 @pytest.mark.parametrize(

@@ -44,7 +44,7 @@ class BusyCluster(SimulatedCluster):
         self._names = {topic_id: name for name, topic_id in self._ids.items()}
         self._groups = {f"service-{number:05}": number for number in range(0, topics, 2)}
         self._responses: dict[tuple[int, bytes], bytes] = {}
-        self._at = self._wait_s = 0.0
+        self._at = self.wait_s = 0.0
         self._handlers = {
             ApiKey.METADATA: self._metadata,
             ApiKey.DESCRIBE_CLUSTER: self._describe_cluster,
@@ -64,12 +64,12 @@ class BusyCluster(SimulatedCluster):
 
     def serve(self, broker: int, frame: bytes, now: float) -> tuple[float, bytes]:
         """Return the time until the response arrives, and the response."""
-        self._at, self._wait_s = EPOCH + now + self.round_trip_s / 2, 0.0
+        self._at, self.wait_s = EPOCH + now + self.round_trip_s / 2, 0.0
         request = broker, frame[:4] + frame[8:]
         body = self._responses.get(request) or self._respond(broker, frame)[4:]
         if int.from_bytes(frame[:2]) not in _CHANGING:
             self._responses[request] = body
-        return self.round_trip_s + self._wait_s, frame[4:8] + body
+        return self.round_trip_s + self.wait_s, frame[4:8] + body
 
     def _respond(self, broker: int, frame: bytes) -> bytes:
         key, version, _, name_bytes = struct.unpack_from(">hhih", frame)
@@ -166,7 +166,7 @@ class BusyCluster(SimulatedCluster):
             for each in request.topics
         ]
         if not any(one["records"] for each in topics for one in each["partitions"]):
-            self._wait_s = request.max_wait.total_seconds()
+            self.wait_s = request.max_wait.total_seconds()
         return {"responses": topics}
 
     def _producers(self, request: Any, broker: int) -> Values:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from ktui._adapters.groups.causes.finding import Finding, LagCause, _MissingSourceEvidence
+from ktui._adapters.groups.causes.finding import Finding, LagCause, MissingSourceEvidence
 from ktui._adapters.groups.model import GroupDetail, GroupListing, GroupType
 from ktui._tui.views.causes.explanations import explain_finding
 from ktui._tui.views.groups.group_rows import summary_lines
@@ -10,7 +10,7 @@ from ktui._widgets.text.cells import plain
 
 
 def test_advice_for_a_missing_source_topic_says_to_export_offsets_before_deleting_the_group() -> None:
-    text = explain_finding(Finding(LagCause.MISSING_SOURCE_TOPIC, _MissingSourceEvidence(False), "wrods"), 0)
+    text = explain_finding(Finding(LagCause.MISSING_SOURCE_TOPIC, MissingSourceEvidence(False), "wrods"), 0)
     assert text.index("export") < text.index("delete the group")
 
 

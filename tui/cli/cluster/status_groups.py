@@ -63,7 +63,7 @@ async def check_groups(
     deadline = time.monotonic() + _LAST_ACTIVE_BUDGET_S
     for detail in _stopped_groups(details.values())[:MAX_STOPPED_GROUPS]:
         if detail.stopped_at is None and time.monotonic() < deadline:
-            details[detail.name] = (await habits(detail.name))._date(detail)
+            details[detail.name] = (await habits(detail.name)).date(detail)
     client = KafkaClient(cluster.pool, timeout_s=cluster.target.timeout_s)
     return GroupsSnapshot(
         is_listed=not reader.faults,

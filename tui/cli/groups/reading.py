@@ -53,7 +53,7 @@ async def describe_groups(
             [fault for fault in reader.faults if (fault.what, fault.where) != OFFLINE_FAILURE_KEY], groups
         )
         if not as_json:
-            reader._prefetch_settings()
+            reader.prefetch_settings()
         details = await reader.details(groups, over_s=over_s)
         client = KafkaClient(cluster.pool, timeout_s=target.timeout_s)
         details = await mark_standby_groups(client, snapshot.topics, known, details)

@@ -19,12 +19,12 @@ from ktui._adapters.groups.causes.finding import (
     LagCause,
     LostRecordsEvidence,
     MemberChurnEvidence,
+    MissingSourceEvidence,
     NoMembersEvidence,
     OpenTransactionEvidence,
     RebalanceEvidence,
     StuckRecordEvidence,
     ThroughputEvidence,
-    _MissingSourceEvidence,
 )
 from ktui._adapters.groups.causes.inconclusive import MAX_INSPECTION_S, is_inconclusive
 from ktui._adapters.groups.causes.rules import _possible_losses
@@ -89,9 +89,9 @@ def explain_finding(finding: Finding, now: float) -> str:
 
 def _describe_last_commit(finding: Finding, now: float) -> str:
     """Say when the offset last moved and how many members have left since, unless the evidence already has."""
-    if finding._last_commit is None:
+    if finding.last_commit is None:
         return ""
-    (topic, index), at, is_exact, departures = finding._last_commit
+    (topic, index), at, is_exact, departures = finding.last_commit
     if finding.cause is LagCause.STUCK_RECORD and not departures:
         return ""
     elapsed = age(max(0.0, now - at))
@@ -120,7 +120,7 @@ def _explain_evidence(finding: Finding, now: float) -> str:
             )
         case ThroughputEvidence() as observed:
             return _explain_throughput(observed, finding)
-        case NoMembersEvidence(unread, _is_not_ready=True):
+        case NoMembersEvidence(unread, is_not_ready=True):
             return (
                 f"The Streams group is NotReady, so its members get no tasks, and {counted(unread, 'record')}"
                 f" {_waiting_phrase(unread)}. Check the application's log for a topic that is missing, cannot be"
@@ -133,7 +133,7 @@ def _explain_evidence(finding: Finding, now: float) -> str:
             subject = "The partition has no leader" if broker is None else f"Broker {broker}"
             return f"{subject}: {safe(reason)}. See the cluster events for details."
         case RebalanceEvidence(state, for_s, members, committed_at):
-            at = None if finding._last_commit else committed_at
+            at = None if finding.last_commit else committed_at
             last = "" if at is None else f", and the last commit was {age(now - at)} ago"
             return (
                 f"The group has been in {safe(state)} for at least {age(for_s)} with "
@@ -144,7 +144,7 @@ def _explain_evidence(finding: Finding, now: float) -> str:
             return _explain_lost_records(observed, now)
         case BeyondEndEvidence() as observed:
             return _explain_beyond_end(observed, finding)
-        case _MissingSourceEvidence(is_running):
+        case MissingSourceEvidence(is_running):
             effect = "Its members get no tasks" if is_running else "It cannot start"
             return (
                 f"The application reads {safe(finding.topic or '')}, which does not exist. {effect} until you create"
@@ -181,7 +181,7 @@ def _explain_stuck_record(observed: StuckRecordEvidence, finding: Finding, now: 
         # A share group's past is not logged, so the time can be the record's age, from before a reset.
         at_most = "" if finding.since is None else f" for up to {age(now - finding.since)}"
         return _explain_stuck_share_partition(backlog, at_most)
-    if observed._has_left:
+    if observed.has_left:
         subject = "The group"
     if not observed.has_begun:
         offset_caveat = (
@@ -193,7 +193,7 @@ def _explain_stuck_record(observed: StuckRecordEvidence, finding: Finding, now: 
             f"{subject} has not committed an offset for this partition{duration}, and {backlog}."
             f" It is either stuck or never commits.{offset_caveat}{blocked}"
         )
-    if observed._may_have_hung:
+    if observed.may_have_hung:
         return (
             f"The group has not committed on this partition{duration}, and {backlog}. Commits stopped on several"
             " partitions, so the consumer may have hung, and this record may be fine. Check the consumer's log"
@@ -351,7 +351,7 @@ def _format_key(key: bytes) -> str:
 
 def _explain_lost_records(observed: LostRecordsEvidence, now: float) -> str:
     """Explain that retention has deleted, or is about to delete, records that were not consumed."""
-    if observed._is_skipped:
+    if observed.is_skipped:
         return (
             f"About {counted(observed.count, 'record')} {_was_or_were(observed.count)} probably deleted before being"
             " consumed: the group was at the retention limit when one commit advanced by far more than usual, over"

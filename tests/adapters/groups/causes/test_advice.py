@@ -46,7 +46,7 @@ def test_churn_does_not_name_an_empty_partition_or_a_topic_without_commits() -> 
 
     (found,) = diagnose_lag(group(*parts, rosters=RESTARTS, unclaimed=(("other", 0),)))
 
-    assert (found.topic, found.evidence._uncommitted) == (None, ())
+    assert (found.topic, found.evidence.uncommitted) == (None, ())
 
 
 @pytest.mark.parametrize("count", [1, 2])

@@ -46,9 +46,9 @@ def after_jump(*starts: int, **given) -> GroupFacts:
     offsets = [*range(0, 55, 5), *range(805, 855, 5)]
     history.take_past(OffsetMove(NOW - 100 + 5 * number, offset) for number, offset in enumerate(offsets))
     for start in starts:
-        history._jumps.take_start(start)
-    jump = history._jumps.over(starts[-1], NOW)
-    return group(part(moves=history.moves, start=starts[-1], _jump=jump, **{"end": 850, **given}))
+        history.jumps.take_start(start)
+    jump = history.jumps.over(starts[-1], NOW)
+    return group(part(moves=history.moves, start=starts[-1], jump=jump, **{"end": 850, **given}))
 
 
 def doubts(facts: GroupFacts) -> list[str]:
@@ -100,7 +100,7 @@ def test_jump_over_records_that_outlived_the_commit_is_no_loss(starts) -> None:
 def test_jump_while_the_members_are_stopped_is_a_reset(returned_s, count) -> None:
     jump, members = Jump(NOW - 50, 50, 805, 5.0), {"m": "client"}
     rosters = (Roster(NOW - 600, members), Roster(NOW - 200, {}), Roster(jump.at + returned_s, members))
-    facts = group(part(committed=850, start=800, end=850, _jump=jump), rosters=rosters)
+    facts = group(part(committed=850, start=800, end=850, jump=jump), rosters=rosters)
 
     assert (diagnose_lag(facts), len(doubts(facts))) == ((), count)
 
@@ -126,6 +126,6 @@ def test_few_records_between_regular_commits_raise_no_doubt(steps, every_s, expe
     history, offsets = GroupPartitionHistory(0.0), [0, *accumulate(steps)]
     history.take_past(OffsetMove(NOW - 600 + every_s * number, each) for number, each in enumerate(offsets))
     end = offsets[-1]
-    facts = group(part(moves=history.moves, start=end, end=end, _jump=history._jumps.over(end, NOW)))
+    facts = group(part(moves=history.moves, start=end, end=end, jump=history.jumps.over(end, NOW)))
 
     assert [jump for doubt in doubts(facts) for jump in re.findall(r"\d+ to \d+", doubt)] == expected

@@ -133,6 +133,6 @@ def test_one_sample_notes_a_stuck_partition_of_a_consumer_that_commits_elsewhere
     detail = GroupDetail("g", GroupDescription("g", "Empty", (), ""), (stuck,), read_at=NOW)
     patterns = {KEY: CommitPattern(5, NOW - stood_s, 5.0), ("orders", 1): CommitPattern(900, NOW - 2, 5.0)}
 
-    dated = GroupCommitPatterns(patterns, last_active=LastActive(NOW - 2, ("orders",)))._date(detail)
+    dated = GroupCommitPatterns(patterns, last_active=LastActive(NOW - 2, ("orders",))).date(detail)
 
     assert [problem.key for problem in assess_group(dated, watched_s=30).problems] == notes

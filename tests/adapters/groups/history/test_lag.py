@@ -44,7 +44,7 @@ class Ends:
     def first(self, key: TopicPartition) -> int:
         return 0
 
-    async def _may_have_records(self, keys: object) -> list[TopicPartition]:
+    async def may_have_records(self, keys: object) -> list[TopicPartition]:
         return []
 
     def last(self, key: TopicPartition) -> int:

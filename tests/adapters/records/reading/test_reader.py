@@ -170,7 +170,7 @@ async def test_hung_fetch_can_be_abandoned_without_causing_a_partition_error() -
         await asyncio.sleep(0)
     ended.set()
     assert await asyncio.wait_for(fetching, PATIENCE_S) is None
-    assert (reader.asked, cursor.trouble) == ((), None)
+    assert (reader.requested, cursor.trouble) == ((), None)
 
 
 async def test_tail_ignores_a_fetch_response_from_the_former_partition_leader() -> None:

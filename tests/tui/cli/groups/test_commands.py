@@ -41,7 +41,7 @@ class Reader:
         Reader.watched_s = over_s
         return {"billing": BILLING, "archiver": ARCHIVER}
 
-    def _prefetch_settings(self) -> None:
+    def prefetch_settings(self) -> None:
         pass
 
     async def settings_of(self, details: Iterable[GroupDetail]) -> dict[str, TopicSettings]:
