@@ -29,7 +29,7 @@ class BrokerLookup:
         self.target = target
         self.pool = pool
         self.zookeeper = zookeeper
-        self._config_readers = ConfigReaders(pool, target)
+        self.config_readers = ConfigReaders(pool, target)
 
     @property
     def find(self) -> Callable[[], Awaitable[tuple[Address, ...]]] | None:

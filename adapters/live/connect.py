@@ -75,9 +75,9 @@ class LiveCluster(Generic[Maker]):
     def __post_init__(self) -> None:
         self.lock = WriteLock.from_config(self.target)
         self.pictures.on_lost = self._report_all
-        self._checks_may_start = asyncio.Event()
+        self.checks_may_start = asyncio.Event()
         """Cleared to postpone the checks that `with_groups` adds."""
-        self._checks_may_start.set()
+        self.checks_may_start.set()
 
     def _report_all(self) -> None:
         """Make all sources report their full state again after an event was lost, since they report only changes."""
@@ -114,7 +114,7 @@ class LiveCluster(Generic[Maker]):
         )
 
     async def _can_read_zookeeper(self) -> bool:
-        source = self.poll._config_source
+        source = self.poll.config_source
         return source is not None and await source.is_zookeeper_working() is True
 
     @cached_property
@@ -144,18 +144,18 @@ class LiveCluster(Generic[Maker]):
         from ktui._adapters.changes.registry import operation_for
 
         name = operation_for(change).name
-        if name in _CONFIG_OPERATIONS and self.poll._config_source is not None:
+        if name in _CONFIG_OPERATIONS and self.poll.config_source is not None:
             is_default = (
                 name == "alter-config" and cast("AlterConfig", change).owner.kind is ConfigResourceType.BROKER
             )
-            self.poll._config_source.after_change(affects_all_topics=is_default)
+            self.poll.config_source.after_change(affects_all_topics=is_default)
         elif name == "unregister-broker":
             broker = cast("UnregisterBroker", change).broker
             self.pictures.run_with_reducer(partial(self.pictures.reducer.forget_broker, broker))
 
-    async def _read_configs(self) -> str | None:
+    async def read_configs(self) -> str | None:
         """Read the topic configs again at the user's request, and return a message that says what happens."""
-        return None if self.poll._config_source is None else self.poll._config_source.read_from_broker()
+        return None if self.poll.config_source is None else self.poll.config_source.read_from_broker()
 
     def _known_size(self, topic: str) -> int | None:
         """Return the topic's size in bytes from the latest snapshot, or None if it is unknown or stale."""
@@ -218,7 +218,7 @@ class LiveCluster(Generic[Maker]):
 
         client = KafkaClient(self.pool, timeout_s=self.target.timeout_s)
         poller = FlowPoller(client, self.pictures.snapshot, lambda: self.groups.view)
-        await poller.run(self.pictures._take_flows)
+        await poller.run(self.pictures.take_flows)
 
     async def _state_times(self, connectors: Sequence[Connector]) -> Mapping[InstanceId, float] | None:
         """Read when each connector and task entered its current state, or return None until the topics are loaded."""
@@ -236,11 +236,11 @@ class LiveCluster(Generic[Maker]):
                 watch = supervise_watch("connectors", self.connectors.run, self.pictures)
                 tasks.create_task(watch, name="connectors")
             if with_groups:
-                if not self._checks_may_start.is_set():
+                if not self.checks_may_start.is_set():
                     from ktui._adapters.groups.snapshot import GroupsSnapshot
 
                     self.pictures.take_groups(GroupsSnapshot())  # Unchecked groups must not count as healthy.
-                    await self._checks_may_start.wait()
+                    await self.checks_may_start.wait()
                 tasks.create_task(supervise_watch("groups", self.groups.run, self.pictures), name="groups")
                 watch = supervise_watch("transactions", self.transactions.run, self.pictures)
                 tasks.create_task(watch, name="transactions")
@@ -277,10 +277,10 @@ class LiveCluster(Generic[Maker]):
         """Return whether ZooKeeper holds the metadata, as far as is known. Once a migration starts, it has at
         most a copy.
         """
-        return self._zookeeper_in_use is not None and self.poll.state.mode in (Mode.ZOOKEEPER, Mode.UNKNOWN)
+        return self.zookeeper_in_use is not None and self.poll.state.mode in (Mode.ZOOKEEPER, Mode.UNKNOWN)
 
     @property
-    def _zookeeper_in_use(self) -> ZooKeeperSource | None:
+    def zookeeper_in_use(self) -> ZooKeeperSource | None:
         """Return the ZooKeeper source, unless the brokers have left ZooKeeper."""
         return None if self.zookeeper is None or self.zookeeper._is_deserted else self.zookeeper
 
@@ -289,7 +289,7 @@ class LiveCluster(Generic[Maker]):
         error = self.poll.last_error()
         if isinstance(error, WrongClusterError):
             return with_advice(error)
-        if (zookeeper := self._zookeeper_in_use) is None:
+        if (zookeeper := self.zookeeper_in_use) is None:
             return None if error is None else with_advice(error)
         zookeeper_error = zookeeper.last_error()
         if isinstance(error, ZooKeeperConnectError) and (
@@ -339,7 +339,7 @@ class LiveCluster(Generic[Maker]):
         """Restore temporary log levels and close every connection. Closing takes well under a second."""
         if "log_level_timers" in vars(self):
             await self.log_level_timers.finish()
-        await asyncio.gather(self.pool.close(), self.poll._zookeeper_witness.close())
+        await asyncio.gather(self.pool.close(), self.poll.zookeeper_witness.close())
         if self.controllers is not self.pool:
             await self.controllers.close()
 
@@ -366,7 +366,7 @@ def require_one_cluster(poll: PollSource, zookeeper: ZooKeeperSource | None) -> 
 
 def make_cluster(
     target: ConnectionConfig,
-    pictures: Maker | None = None,
+    publisher: Maker | None = None,
     *,
     with_log_dirs: bool = True,
     with_rates: bool = True,
@@ -383,8 +383,8 @@ def make_cluster(
     only for unattended callers that change nothing. `role` selects the rules for requests that can block on ZooKeeper.
     See `PollSource` for the other options. Raises ConfigError if a file or value is invalid.
     """
-    pictures = pictures or cast("Maker", _create_state_publisher())
-    pictures.set_limits(target.limits)
+    publisher = publisher or cast("Maker", _create_state_publisher())
+    publisher.set_limits(target.limits)
     brokers = create_broker_lookup(target, ahead.pool if ahead else None)
     pool, zookeeper_access = brokers.pool, brokers.zookeeper
     pool.guard.policy.role = role  # The pool of a head start is older than the cluster.
@@ -393,8 +393,8 @@ def make_cluster(
         target,
         pool,
         controllers,
-        pictures.snapshot,
-        on_rates=pictures.take_rates,
+        publisher.snapshot,
+        on_rates=publisher.take_rates,
         find_brokers=brokers.find,
         with_log_dirs=with_log_dirs,
         with_rates=with_rates,
@@ -402,15 +402,15 @@ def make_cluster(
         counts_hidden=counts_hidden,
         ahead=ahead,
         scope=scope,
-        config_readers=brokers._config_readers,
+        config_readers=brokers.config_readers,
     )
     poll.state.follows_replacement = follows_replacement
     zookeeper = (
         None if zookeeper_access is None else zookeeper_access.source(lambda: poll.state.expected_cluster_id)
     )
-    brokers._config_readers.source = zookeeper
+    brokers.config_readers.source = zookeeper
     if zookeeper is not None:
-        poll._add_zookeeper_checks(zookeeper)
+        poll.add_zookeeper_checks(zookeeper)
     log = _create_metadata_log_source(poll) if target.live_log else None
     sources: list[ClusterSource] = [source for source in (log, zookeeper, poll) if source is not None]
     return LiveCluster(
@@ -418,7 +418,7 @@ def make_cluster(
         pool=pool,
         controllers=controllers,
         poll=poll,
-        pictures=pictures,
+        pictures=publisher,
         zookeeper=zookeeper,
         sources=sources,
         knows_sizes=with_log_dirs,

@@ -78,13 +78,13 @@ class ConnectionCheck:
     kind: FailureKind | None = None
     shared: SharedAddress | None = None
     """Set if other brokers advertise this address too, and it is not known to lead to this broker."""
-    _wrong_address: str | None = None
+    wrong_address: str | None = None
     """Set to an explanation if the address leads to another broker of the cluster."""
 
     @property
     def is_ok(self) -> bool:
         """Return whether every step succeeded and the address leads to the expected cluster and broker."""
-        is_misdirected = self._wrong_address is not None or bool(self.shared and self.shared.reached)
+        is_misdirected = self.wrong_address is not None or bool(self.shared and self.shared.reached)
         return self.failed is None and self.mismatch is None and not is_misdirected
 
     @property
@@ -192,7 +192,7 @@ async def _check_advertised(
         with suppress(AdapterError):  # The test needs DescribeConfigs on Cluster.
             if (reached := await find_reached_broker(pool, broker, active[broker], addresses)) != broker:
                 reason = describe_wrong_address(broker, reached)
-                by_broker[broker] = replace(by_broker[broker], _wrong_address=reason)
+                by_broker[broker] = replace(by_broker[broker], wrong_address=reason)
 
     users = Counter(active.values())
     await asyncio.gather(*(test_route(broker) for broker, address in active.items() if users[address] == 1))

@@ -35,12 +35,12 @@ class Feed:
     def __init__(self, target: ConnectionConfig) -> None:
         """Set up the cluster without connecting. Raises ConfigError if a file or value is invalid."""
         self.screen = ScreenPriority()
-        pictures = StatePublisher(self._publish, screen=self.screen, is_beside=True)
-        pictures.problems.unclean.keep_s = inf  # in the console, the user dismisses it
-        self.cluster: LiveCluster = make_cluster(target, pictures, role=Role.CONSOLE)
+        publisher = StatePublisher(self._publish, screen=self.screen, is_beside=True)
+        publisher.problems.unclean.keep_s = inf  # in the console, the user dismisses it
+        self.cluster: LiveCluster = make_cluster(target, publisher, role=Role.CONSOLE)
         self.cluster.poll.state.rests = True
-        self._on_state: StateCallback = lambda picture: None
-        self.witness: StateCallback = lambda picture: None
+        self._on_state: StateCallback = lambda state: None
+        self.witness: StateCallback = lambda state: None
         """A callback that receives every cluster state on the feed's thread, regardless of who displays it."""
         self._loop: asyncio.AbstractEventLoop | None = None
         self._task: asyncio.Task[None] | None = None
@@ -55,9 +55,9 @@ class Feed:
         return self.cluster.lock
 
     @property
-    def picture(self) -> ClusterState:
+    def cluster_state(self) -> ClusterState:
         """Return the latest cluster state."""
-        return self.cluster.pictures.picture
+        return self.cluster.pictures.state
 
     def begin(self) -> None:
         """Start polling early, while the UI is still loading and has priority. `start` then delivers the results."""
@@ -66,17 +66,17 @@ class Feed:
             self._start_thread()
 
     @contextmanager
-    def _metadata_first(self) -> Iterator[None]:
+    def metadata_first(self) -> Iterator[None]:
         """Read metadata at full priority during the block, and start the other checks after it.
 
         Importing those checks takes longer than reading a nearby cluster, and it blocks the event loop.
         """
-        self.cluster._checks_may_start.clear()
+        self.cluster.checks_may_start.clear()
         self._start_thread()
         try:
             yield
         finally:
-            self._call_on_loop(self.cluster._checks_may_start.set)
+            self._call_on_loop(self.cluster.checks_may_start.set)
             self.begin()
 
     def _start_thread(self) -> None:
@@ -96,7 +96,7 @@ class Feed:
         if self._thread is None:
             self._start_thread()
         else:
-            self._call_on_loop(lambda: on_picture(self.picture))
+            self._call_on_loop(lambda: on_picture(self.cluster_state))
 
     def stop(self, limit_s: float = 1.0) -> None:
         """Cancel all work, and wait up to `limit_s` seconds for the thread to end."""

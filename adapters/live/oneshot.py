@@ -89,7 +89,7 @@ class OpenCluster:
         self._cluster = cluster
         self._publisher: SnapshotPublisher = cluster.pictures
         self._changed = changed
-        self._confirmation: Confirmation | None = None
+        self.confirmation: Confirmation | None = None
         """What other brokers made of the metadata in the first snapshot."""
         is_report = METADATA_NOTES.get() is not None and not for_change
         self._needs_confirmation = not cluster.poll.state.scope.follows_changes or (
@@ -138,34 +138,34 @@ class OpenCluster:
         if not self._needs_confirmation or not self.target.bootstrap_servers:
             return await self._complete_snapshot()
         self._needs_confirmation = False
-        snapshot, self._confirmation = await read_confirmed(
+        snapshot, self.confirmation = await read_confirmed(
             self.pool,
             sorted(self.poll_state.scope.topics or ()),
             self._complete_snapshot,
             reread=self._poll_again,
             timeout_s=self.target.timeout_s,
         )
-        if self._confirmation is None or not self.poll_state.scope.has_health:
+        if self.confirmation is None or not self.poll_state.scope.has_health:
             return snapshot
-        await self._cluster.poll._stale_views.follow(self._confirmation)
-        if self._cluster.poll._stale_views.uninformed:
+        await self._cluster.poll.stale_views.follow(self.confirmation)
+        if self._cluster.poll.stale_views.uninformed:
             return await self._poll_again()
         return self._with_newest_faults(snapshot, {CUT_OFF_FAULT, HUNG})
 
     def _note_doubts(self) -> None:
         """Hand the running command the doubts about its report. A plan has them among its warnings."""
-        if (notes := METADATA_NOTES.get()) is None or self._confirmation is None or self._for_change:
+        if (notes := METADATA_NOTES.get()) is None or self.confirmation is None or self._for_change:
             return
-        snapshot, view = self._publisher.snapshot(), self._confirmation.view
+        snapshot, view = self._publisher.snapshot(), self.confirmation.view
         topics = sorted(view.topics.keys() & (self.poll_state.scope.topics or ()))
         has_fault = any(fault.what == CUT_OFF_FAULT for fault in snapshot.faults)
         with naming_cluster(cluster_options(self.target)):
-            notes.take(self.target, self._confirmation, topics, names_stale=not has_fault)
+            notes.take(self.target, self.confirmation, topics, names_stale=not has_fault)
 
-    async def _confirmed_snapshot(self) -> ClusterSnapshot:
+    async def confirmed_snapshot(self) -> ClusterSnapshot:
         """Return `snapshot`, compared among brokers now. When following changes, a poller would do that only later."""
         self._needs_confirmation = True
-        snapshot, listeners = await self.snapshot(), self._cluster.poll._missing_listeners
+        snapshot, listeners = await self.snapshot(), self._cluster.poll.missing_listeners
         await listeners.poll()  # Until then, a broker that lacks ktui's listener looks stopped.
         return self._with_newest_faults(snapshot, {listeners.what})
 
@@ -173,7 +173,7 @@ class OpenCluster:
         """Replace the topics and brokers that a stale broker has reported, once the pool avoids that broker."""
         try:
             async with network_timeout(self.target.timeout_s + GRACE_S, self.pool.network):
-                is_replaced = await self._cluster.poll._read_again()
+                is_replaced = await self._cluster.poll.read_again()
         except TimeoutError:
             is_replaced = False
         if not is_replaced:
@@ -209,9 +209,7 @@ class OpenCluster:
         )
         return self._mark_partial(snapshot) if has_timed_out or lacks_settings else snapshot
 
-    async def _preliminary_snapshot(
-        self, complete: asyncio.Future[ClusterSnapshot]
-    ) -> ClusterSnapshot | None:
+    async def preliminary_snapshot(self, complete: asyncio.Future[ClusterSnapshot]) -> ClusterSnapshot | None:
         """Return a snapshot with the brokers and the scope's topics, to start reads that overlap the health checks.
 
         Return None near the cluster, where that saves nothing. In ZooKeeper mode, a read that has to be repeated
@@ -245,27 +243,27 @@ class OpenCluster:
         suspects = [broker.id for broker in snapshot.brokers if broker.id in failed]
         silent = await self._cluster.poll.liveness.confirm(suspects) if suspects else {}
         dead |= possibly_fenced_brokers(snapshot).intersection(silent)
-        if (source := self._cluster.poll._config_source) is not None:
+        if (source := self._cluster.poll.config_source) is not None:
             snapshot = source.with_outage(snapshot)
         corrected = _with_probe_results(self._with_newest_faults(snapshot, {NEVER_REACHED}), dead, silent)
         if not corrected.topics.health.unjudged:
             return corrected
         # Kafka still reports these topics as in sync, although a broker is dead.
-        return await self._with_min_isr(
+        return await self.with_min_isr(
             corrected, [topic.name for topic in corrected.topics if topic.health.unjudged]
         )
 
-    async def _check_ensemble(self, complete: asyncio.Future[ClusterSnapshot]) -> None:
+    async def check_ensemble(self, complete: asyncio.Future[ClusterSnapshot]) -> None:
         """Dial the discovered ZooKeeper ensemble while the snapshot is read. `with_reachability` adds the result."""
-        await self._preliminary_snapshot(complete)
+        await self.preliminary_snapshot(complete)
         if self.newest().mode is Mode.UNKNOWN:
             await asyncio.wait([complete])
-        if (source := self._cluster.poll._config_source) is not None:
+        if (source := self._cluster.poll.config_source) is not None:
             await source.check_ensemble(self.newest())
 
     @property
-    def _has_checked_ensemble(self) -> bool:
-        source = self._cluster.poll._config_source
+    def has_checked_ensemble(self) -> bool:
+        source = self._cluster.poll.config_source
         return source is not None and source.has_checked_ensemble
 
     async def _has_broker_left(self, snapshot: ClusterSnapshot, refusing: Collection[int]) -> bool:
@@ -277,7 +275,7 @@ class OpenCluster:
         newest = self.newest()
         return not newest.is_unanswered and not _missing_brokers(newest) <= _missing_brokers(snapshot)
 
-    async def _with_leader_candidates(self, snapshot: ClusterSnapshot) -> ClusterSnapshot:
+    async def with_leader_candidates(self, snapshot: ClusterSnapshot) -> ClusterSnapshot:
         """Add the eligible leader replicas of offline partitions, which decide the order in which to start brokers."""
         with suppress(AdapterError):
             await EligibleLeadersPoller(self._cluster.poll.state, lambda: snapshot).poll()
@@ -286,8 +284,8 @@ class OpenCluster:
     async def _with_cross_checks(self, snapshot: ClusterSnapshot) -> ClusterSnapshot:
         """Add the faults that only a comparison of nodes reveals."""
         poll = self._cluster.poll
-        await poll._cross_check()
-        snapshot = self._with_newest_faults(snapshot, {poller.what for poller in poll._cross_checks})
+        await poll.cross_check()
+        snapshot = self._with_newest_faults(snapshot, {poller.what for poller in poll.cross_checks})
         if snapshot.reported_topics is None or not brokers_without_listener(snapshot.faults):
             return snapshot
         topics = ServedTopics().follow(snapshot.reported_topics, _missing_brokers(snapshot))
@@ -308,20 +306,20 @@ class OpenCluster:
         if snapshot.is_metadata_frozen or self.zookeeper is not None:
             return snapshot.is_metadata_frozen
         poll, is_working = self._cluster.poll, None
-        if snapshot.mode is not Mode.KRAFT and poll._config_source is not None:
-            is_working = await poll._config_source.is_zookeeper_working()
+        if snapshot.mode is not Mode.KRAFT and poll.config_source is not None:
+            is_working = await poll.config_source.is_zookeeper_working()
         if is_working is None:
-            is_working = await poll._zookeeper_witness.is_zookeeper_working()
+            is_working = await poll.zookeeper_witness.is_zookeeper_working()
         return is_working is False
 
-    async def _reads_configs_safely(self) -> bool:
+    async def reads_configs_safely(self) -> bool:
         """Return whether a read of topic configs cannot block a broker, or the user has accepted that risk."""
         if self.poll_state.mode is Mode.KRAFT or self.target.configs_from_brokers:
             return True
-        source = self._cluster.poll._config_source
+        source = self._cluster.poll.config_source
         return source is None or await source.is_zookeeper_working() is True
 
-    async def _with_min_isr(self, snapshot: ClusterSnapshot, names: Collection[str]) -> ClusterSnapshot:
+    async def with_min_isr(self, snapshot: ClusterSnapshot, names: Collection[str]) -> ClusterSnapshot:
         """Add the min.insync.replicas of these topics, if configs can be read."""
         settings = self._cluster.poll.settings
         if settings.has_failed or (snapshot.is_metadata_frozen and snapshot.mode is not Mode.KRAFT):
@@ -339,12 +337,12 @@ class OpenCluster:
     async def _with_cut_off_brokers(self, snapshot: ClusterSnapshot) -> ClusterSnapshot:
         """Check for brokers that have lost the controller. If there is one, the snapshot may be its stale view."""
         poll = self._cluster.poll
-        if self._confirmation is None:
+        if self.confirmation is None:
             with suppress(AdapterError):
-                await poll._stale_views.check()
+                await poll.stale_views.check()
         await poll.cut_off.poll()
         known = {
-            fault.where for fault in snapshot.faults if fault.what == CUT_OFF_FAULT and self._confirmation
+            fault.where for fault in snapshot.faults if fault.what == CUT_OFF_FAULT and self.confirmation
         }
         if known.issuperset(poll.state.fault_locations(CUT_OFF_FAULT)):
             return self._with_newest_faults(snapshot, {HUNG})
@@ -414,7 +412,7 @@ class OpenCluster:
         """Return the error if no source is responding, in which case the latest snapshot is stale. Otherwise
         return None.
         """
-        has_zookeeper = self._cluster._zookeeper_in_use is not None and self._cluster.last_error() is None
+        has_zookeeper = self._cluster.zookeeper_in_use is not None and self._cluster.last_error() is None
         return None if has_zookeeper else self._cluster.poll.last_error()
 
     @property
@@ -479,7 +477,7 @@ class OpenCluster:
         snapshot = self._publisher.snapshot()
         is_mode_known = snapshot.mode is not Mode.UNKNOWN or self._cluster.poll.state.is_kind_told
         is_loaded = snapshot.is_loaded and snapshot.brokers_loaded and is_mode_known
-        zookeeper = self._cluster._zookeeper_in_use
+        zookeeper = self._cluster.zookeeper_in_use
         if self._cluster.poll.state.log.is_pending:
             return False
         if zookeeper is None or zookeeper.last_error() is not None:
@@ -488,7 +486,7 @@ class OpenCluster:
 
     def _has_only_zookeeper(self) -> bool:
         """Return whether ZooKeeper is reachable while the brokers are not."""
-        zookeeper = self._cluster._zookeeper_in_use
+        zookeeper = self._cluster.zookeeper_in_use
         return (
             zookeeper is not None
             and zookeeper.last_error() is None
@@ -558,7 +556,7 @@ def _create_state_publisher(changed: asyncio.Event) -> SnapshotPublisher:
     """Create a state publisher that sets `changed` for each new cluster state."""
     from ktui._adapters.live.state_publisher import StatePublisher
 
-    return StatePublisher(lambda picture: changed.set())
+    return StatePublisher(lambda state: changed.set())
 
 
 @asynccontextmanager
@@ -575,7 +573,7 @@ async def open_cluster(
     follows_replacement: bool = False,
     with_timeline: bool = True,
     scope: Scope = LIVE,
-    _role: Role = Role.COMMAND,
+    role: Role = Role.COMMAND,
 ) -> AsyncIterator[OpenCluster]:
     """Open a cluster for a command, and always close it on exit.
 
@@ -600,7 +598,7 @@ async def open_cluster(
         ahead=ahead,
         follows_replacement=follows_replacement,
         scope=LIVE if target.live_log else scope,
-        role=_role,
+        role=role,
     )
     live_cluster.pool.shares_connections = not scope.follows_changes
     live_cluster.poll.topics.hidden.counts_at_any_size = at_any_size

@@ -69,7 +69,7 @@ class PollSource:
 
     name = SourceName.POLL
     _metrics: MetricsPoller | None = None
-    _config_source: ConfigSourcePoller | None = None
+    config_source: ConfigSourcePoller | None = None
 
     def __init__(
         self,
@@ -189,23 +189,23 @@ class PollSource:
             self._pollers += [self.throttles, self.log_dirs if with_log_dirs else self.disks]
         if with_log_dirs and counts_hidden:
             self.topics.hidden.listings_read = self.log_dirs.first_round
-        self._stale_views = StaleViewPoller(
+        self.stale_views = StaleViewPoller(
             self.state, self._snapshot, self.cut_off, self._hurry_after_stale_view
         )
         if self.state.scope.follows_changes:
-            self._pollers += [self.cut_off, self._stale_views, self.controller.roles]
+            self._pollers += [self.cut_off, self.stale_views, self.controller.roles]
         self._pollers += [DefaultsPoller(self.state)] if self.state.target.live_log else []
-        self._cross_checks: list[Poller] = []
-        self._zookeeper_witness = ZooKeeperWitnessPoller(self.state, self._snapshot)
+        self.cross_checks: list[Poller] = []
+        self.zookeeper_witness = ZooKeeperWitnessPoller(self.state, self._snapshot)
         self._add_cross_check(SharedAddressPoller(self.state))
-        self._missing_listeners = MissingListenerPoller(self.state, self._snapshot)
-        self._add_cross_check(self._missing_listeners)
+        self.missing_listeners = MissingListenerPoller(self.state, self._snapshot)
+        self._add_cross_check(self.missing_listeners)
 
     def _hurry_after_stale_view(self) -> None:
         for poller in (self.brokers, self.controller, self.topics):
             poller.hurry()
 
-    async def _read_again(self) -> bool:
+    async def read_again(self) -> bool:
         """Repeat the reads that a stale broker may have served. The reassignments need the controller first.
 
         Return whether the brokers and topics were replaced.
@@ -215,36 +215,36 @@ class PollSource:
         return not (self.brokers._last_poll_failed or self.topics._last_poll_failed)
 
     def _add_cross_check(self, poller: Poller) -> None:
-        """Add a poller that compares nodes. A command that reads once runs it only through `_cross_check`."""
-        self._cross_checks.append(poller)
+        """Add a poller that compares nodes. A command that reads once runs it only through `cross_check`."""
+        self.cross_checks.append(poller)
         if self.state.scope.follows_changes and self.state.scope.has_health:
             self._pollers.append(poller)
 
     def _add_config_source(self, readers: ConfigReaders) -> None:
         """Follow the pool's source of ZooKeeper-mode topic configs."""
-        self._zookeeper_witness.policy = readers.policy
-        self._config_source = ConfigSourcePoller(self.state, readers, self.settings, self.topics)
+        self.zookeeper_witness.policy = readers.policy
+        self.config_source = ConfigSourcePoller(self.state, readers, self.settings, self.topics)
         if self.state.scope.follows_changes and self.state.scope.has_health:
-            self._pollers.append(self._config_source)
+            self._pollers.append(self.config_source)
 
-    def _add_zookeeper_checks(self, zookeeper: ZooKeeperSource) -> None:
+    def add_zookeeper_checks(self, zookeeper: ZooKeeperSource) -> None:
         """Add the checks that need ZooKeeper's address. Call this before `run`."""
         from ktui._adapters.live.ensemble_poller import EnsemblePoller
 
-        self._zookeeper_witness.reports_no_quorum = zookeeper._reports_no_quorum
-        self._zookeeper_witness.has_stopped = zookeeper._has_stopped
+        self.zookeeper_witness.reports_no_quorum = zookeeper._reports_no_quorum
+        self.zookeeper_witness.has_stopped = zookeeper._has_stopped
         if isinstance(self.topics, NamedTopicsPoller):
-            self._zookeeper_witness.list_topics = self.topics.fetch_all_names
-        self.state.pool.guard.read_registrations = lambda: self._zookeeper_witness.registrations(
+            self.zookeeper_witness.list_topics = self.topics.fetch_all_names
+        self.state.pool.guard.read_registrations = lambda: self.zookeeper_witness.registrations(
             zookeeper.registrations
         )
-        self._add_cross_check(self._zookeeper_witness)
+        self._add_cross_check(self.zookeeper_witness)
         if len(zookeeper._ensemble.addresses) > 1:
             self._add_cross_check(EnsemblePoller(self.state, zookeeper))
 
-    async def _cross_check(self) -> None:
+    async def cross_check(self) -> None:
         """Run the pollers that compare nodes once. They report their results as faults."""
-        await asyncio.gather(*(poller.poll() for poller in self._cross_checks))
+        await asyncio.gather(*(poller.poll() for poller in self.cross_checks))
 
     def on_names(self, fresh: Collection[str], removed: Collection[str], short: Collection[str]) -> None:
         """Pass changed topic names to the settings poller, and poll the brokers at once if more topics are
@@ -259,8 +259,8 @@ class PollSource:
             self.brokers.hurry()
             if self.state.scope.follows_changes:
                 self.moving.hurry()
-        if self._config_source is not None:
-            self._config_source.on_deleted(removed)
+        if self.config_source is not None:
+            self.config_source.on_deleted(removed)
         self.settings.on_names(fresh, removed, short)
 
     def _topic_names(self) -> Collection[str]:

@@ -102,7 +102,7 @@ class ProblemDetector:
         """The limits that the user has set."""
         self.unclean = UncleanProblems()
         self.slow_brokers: tuple[SlowBroker, ...] = ()
-        self._flows = NO_FLOWS
+        self.flows = NO_FLOWS
         self._screen = screen or ScreenPriority()
         self._tracker = ProblemTracker()
         self._catching_up = CatchUpProblems()
@@ -129,7 +129,7 @@ class ProblemDetector:
 
         `now` is in seconds since the epoch.
         """
-        inputs = (snapshot, groups, connectors, transactions, self.slow_brokers, self._flows)
+        inputs = (snapshot, groups, connectors, transactions, self.slow_brokers, self.flows)
         is_same = len(self._last_inputs) == len(inputs) and all(map(is_, self._last_inputs, inputs))
         if is_same and now < self.changes_at:
             return self._tracker.view
@@ -150,7 +150,7 @@ class ProblemDetector:
         found += self.unclean.current(snapshot.unclean_elections, self.limits, now)
         found += connector_problems.connector_problems(connectors, now)
         found += check_slow_brokers(self.slow_brokers, snapshot)
-        found += self._flows.problems()
+        found += self.flows.problems()
         found = self._disks.add_to(found, snapshot, now, self.unclean.keep_s)
         found = self._flapping.add_to(found, snapshot, now)
         found, ages_at = with_config_age(found, snapshot, now)
@@ -163,7 +163,7 @@ class ProblemDetector:
         gaps += () if are_groups_known else ("groups",)
         gaps += () if connector_problems.are_connectors_known(connectors) else ("connectors",)
         gaps += (TRANSACTIONS,) if transactions.keeps_failing else ()
-        gaps += () if self._flows.is_known(self.limits) else (MIRROR_FLOWS,)
+        gaps += () if self.flows.is_known(self.limits) else (MIRROR_FLOWS,)
         return self._tracker.take(self.limits.filter_problems(found, now), gaps, now)
 
     def _check_groups(

@@ -51,9 +51,9 @@ class TimelineReducer(SnapshotReducer):
             tuple(self._state_as_events(snapshot)),
             snapshot.revision,
             snapshot.taken_at,
-            self._brokers.seen,
-            self._last_controller,
-            self._problems.unhealthy_partitions(),
+            self.brokers.seen,
+            self.last_controller,
+            self.problems.unhealthy_partitions(),
             snapshot.unclean_elections,
         )
 
@@ -61,9 +61,9 @@ class TimelineReducer(SnapshotReducer):
     def from_checkpoint(memory: ReducerCheckpoint, timeline: Timeline | None = None) -> TimelineReducer:
         """Create a reducer that resumes from saved state, with a timeline that starts at that point."""
         reducer = TimelineReducer(timeline=timeline)
-        reducer._last_controller = memory.controller
-        reducer._brokers.recall(memory.brokers)
-        reducer._problems.recall(memory.troubles)
+        reducer.last_controller = memory.controller
+        reducer.brokers.recall(memory.brokers)
+        reducer.problems.recall(memory.troubles)
         reducer.timeline.elections.record(memory.unclean_elections)
         snapshot = reducer.apply(memory.events)
         reducer.timeline.clear(memory.taken_at)
@@ -88,7 +88,7 @@ class TimelineReducer(SnapshotReducer):
             yield EligibleLeadersObserved(stamp(), snapshot.leader_candidates)
         for source, brokers in self._sources.registered.items():
             yield BrokersChanged(stamp(source), brokers)
-        yield VersionsInferred(stamp(), dict(self._brokers.versions))
+        yield VersionsInferred(stamp(), dict(self.brokers.versions))
         for origin, report in self._controllers.items():
             reporter = SourceName.ZOOKEEPER if origin == "zookeeper" else SourceName.POLL
             yield ControllerChanged(

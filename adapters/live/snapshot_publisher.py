@@ -86,7 +86,7 @@ class SnapshotPublisher:
     def take_latency(self, view: LatencySnapshot) -> None:
         """Ignore latency, which is not part of a snapshot."""
 
-    def _take_flows(self, view: IncomingFlows) -> None:
+    def take_flows(self, view: IncomingFlows) -> None:
         """Ignore MirrorMaker's flows, which are not part of a snapshot."""
 
     def run_with_reducer(self, work: Callable[[], None]) -> None:

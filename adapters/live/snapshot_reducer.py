@@ -97,16 +97,16 @@ class SnapshotReducer:
         self._moving: Mapping[str, tuple[int, ...]] = {}
         self._adding: Mapping[str, AddingReplicas] = {}
         self._controllers: dict[str, _ControllerReport] = {}
-        self._last_controller: Controller | None = None
+        self.last_controller: Controller | None = None
         """The last known controller, which is kept while there is none during an election."""
         self._may_have_missed_election = False
         """Whether there has been a gap or a lost connection since a controller was last reported."""
         self._candidates: CandidatesByTopic = {}
         self._modes = ClusterModeTracker()
-        self._brokers = BrokerRegistry()
+        self.brokers = BrokerRegistry()
         self._sizes = SizeStore(screen)
         self._served = ServedTopics(screen)
-        self._problems = PartitionProblemTracker(screen)
+        self.problems = PartitionProblemTracker(screen)
         self._observer = ReducerObserver()
 
     def apply(self, events: Sequence[ClusterEvent]) -> ClusterSnapshot:
@@ -145,7 +145,7 @@ class SnapshotReducer:
             case BrokersChanged():
                 self._apply_brokers(event, mode)
             case VersionsInferred(versions=versions):
-                self._brokers.versions.update(versions)
+                self.brokers.versions.update(versions)
                 self._update_min_isr_strictness(event.stamp)
             case ControllerChanged():
                 self._apply_controller(event, mode)
@@ -189,8 +189,8 @@ class SnapshotReducer:
             self._controllers["quorum"] = replace(
                 report, controller=replace(report.controller, epoch=None, since=None)
             )
-        self._last_controller = None
-        self._brokers.keep_only(())
+        self.last_controller = None
+        self.brokers.keep_only(())
         self._candidates = {}
         self._may_have_missed_election = True
         self._observer.cluster_replaced(stamp)
@@ -199,7 +199,7 @@ class SnapshotReducer:
         """Store the brokers that a source reports as registered."""
         self._sources.registered[event.stamp.source] = tuple(sorted(event.brokers, key=lambda b: b.id))
         if event.is_whole:
-            self._brokers.keep_only([broker.id for broker in event.brokers])
+            self.brokers.keep_only([broker.id for broker in event.brokers])
         self._observer.brokers(event.stamp, mode, is_fresh=True)
         self._update_min_isr_strictness(event.stamp)
 
@@ -211,7 +211,7 @@ class SnapshotReducer:
         """
         registered = (broker for brokers in self._sources.registered.values() for broker in brokers)
         up = {broker.id for broker in registered if broker.state is BrokerState.UP}
-        is_strict = any_strict_min_isr(self._brokers.versions.get(broker) for broker in up)
+        is_strict = any_strict_min_isr(self.brokers.versions.get(broker) for broker in up)
         if is_strict is not self._is_strict:
             self._is_strict = is_strict
             self._store_settings(
@@ -231,7 +231,7 @@ class SnapshotReducer:
 
     def forget_broker(self, broker: int) -> None:
         """Stop expecting a broker that ktui has unregistered. Brokers before Kafka 4.0 do not report this."""
-        self._brokers.forget(broker)
+        self.brokers.forget(broker)
 
     def _apply_topics(self, event: TopicsReplaced | PartitionsChanged) -> None:
         """Apply a topic or partition event to its source's topics, and notify the observer.
@@ -350,10 +350,10 @@ class SnapshotReducer:
             registered = merge_polled_brokers(registered, self._sources.registered.get(SourceName.POLL))
         if brokers_owner is SourceName.POLL and registered is not None and self._are_all_brokers_down(before):
             registered = tuple(replace(broker, state=BrokerState.MISSING) for broker in registered)
-        brokers = self._brokers.update(registered, reported_topics.shares if is_loaded else {}, seen_at)
+        brokers = self.brokers.update(registered, reported_topics.shares if is_loaded else {}, seen_at)
         faults = self._sources.current_faults()
         topics = self._served.follow(reported_topics, absent_brokers(brokers, faults))
-        self._problems.follow(topics, seen_at, is_first_look=not before.is_loaded)
+        self.problems.follow(topics, seen_at, is_first_look=not before.is_loaded)
         if forgotten := {broker.id for broker in before.brokers}.difference(broker.id for broker in brokers):
             self._observer.brokers_forgotten(forgotten)
         report = self._resolve_controller(mode, brokers, seen_at)
@@ -371,7 +371,7 @@ class SnapshotReducer:
             sources=tuple(sorted(self._sources.in_use({*self._sources.views, *self._sources.registered}))),
             sizes=self._sizes.follow(reported_topics),
             faults=faults,
-            problem_since=self._problems.current,
+            problem_since=self.problems.current,
             leader_candidates=self._candidates,
             unclean_elections=self._observer.unclean_elections,
         )
@@ -393,10 +393,10 @@ class SnapshotReducer:
         report = self._best_controller_report(mode)
         if report.controller is None:
             return report
-        self._last_controller = self._complete_controller(
-            report.controller, self._last_controller, brokers, seen_at
+        self.last_controller = self._complete_controller(
+            report.controller, self.last_controller, brokers, seen_at
         )
-        return _ControllerReport(self._last_controller, None, is_absent=False)
+        return _ControllerReport(self.last_controller, None, is_absent=False)
 
     def _best_controller_report(self, mode: Mode) -> _ControllerReport:
         """Return the most authoritative controller report. A quorum that has not taken over yet ranks last."""

@@ -135,7 +135,7 @@ class StatePublisher(SnapshotPublisher):
 
     def __init__(
         self,
-        on_picture: StateCallback = lambda picture: None,
+        on_picture: StateCallback = lambda state: None,
         *,
         screen: ScreenPriority | None = None,
         is_beside: bool = False,
@@ -144,14 +144,14 @@ class StatePublisher(SnapshotPublisher):
         screen = screen or ScreenPriority()
         super().__init__(reducer=TimelineReducer(screen=screen))
         self.problems = ProblemDetector(screen)
-        self.picture = ClusterState()
+        self.state = ClusterState()
         self._on_state = on_picture
         self._listeners: list[StateListener] = []
-        self._rates, self._groups = self.picture.rates, self.picture.groups
-        self._connectors = self.picture.connectors
-        self._transactions, self._waiting_groups = self.picture.transactions, WaitingGroups()
-        self._latency = self.picture.latency
-        self._flows, self._standby = self.picture.flows, StandbyMarker()
+        self._rates, self._groups = self.state.rates, self.state.groups
+        self._connectors = self.state.connectors
+        self._transactions, self._waiting_groups = self.state.transactions, WaitingGroups()
+        self._latency = self.state.latency
+        self._flows, self._standby = self.state.flows, StandbyMarker()
         self._uses_worker_thread = is_beside
         self._is_building = False
         """Whether the worker thread is building a state. Only that thread may use the reducer until it finishes."""
@@ -185,7 +185,7 @@ class StatePublisher(SnapshotPublisher):
         before, self._rates = self._rates, view
         for listener in self._listeners:
             listener.rates(view)
-        if not (self._uses_worker_thread and self.picture.rates is before and view._is_only_later(before)):
+        if not (self._uses_worker_thread and self.state.rates is before and view._is_only_later(before)):
             self._schedule_update()
 
     def take_groups(self, view: GroupsSnapshot) -> None:
@@ -210,7 +210,7 @@ class StatePublisher(SnapshotPublisher):
         if has_verdict or not self._uses_worker_thread:
             self._schedule_update()
 
-    def _take_flows(self, view: IncomingFlows) -> None:
+    def take_flows(self, view: IncomingFlows) -> None:
         self._flows = view
         self._schedule_update()
 
@@ -255,7 +255,7 @@ class StatePublisher(SnapshotPublisher):
             return
         if isinstance(outcome := future.result(), Exception):
             log.error("failed to build the cluster state", exc_info=outcome)
-            outcome = self.picture, False
+            outcome = self.state, False
         deferred, self._deferred = self._deferred, []
         try:
             for work in deferred:
@@ -285,7 +285,7 @@ class StatePublisher(SnapshotPublisher):
 
         This can run on any thread, because it does not use the event loop.
         """
-        reducer, before = self.reducer, self.picture
+        reducer, before = self.reducer, self.state
         is_complete = True
         try:
             connectors = updates.connectors.connectors
@@ -300,7 +300,7 @@ class StatePublisher(SnapshotPublisher):
             is_complete = False
         snapshot, timeline = reducer.snapshot, reducer.timeline.view
         groups, transactions = updates.groups, updates.transactions
-        self.problems.slow_brokers, self.problems._flows = updates.latency.slow_brokers, updates.flows
+        self.problems.slow_brokers, self.problems.flows = updates.latency.slow_brokers, updates.flows
         try:
             groups = self._standby.mark(groups, updates.flows.checkpointed)
             transactions = self._waiting_groups.attach(transactions, groups, snapshot)
@@ -310,7 +310,7 @@ class StatePublisher(SnapshotPublisher):
         except Exception:
             log.exception("failed to check for problems")
             problems = before.problems.outdated()
-        picture = ClusterState(
+        state = ClusterState(
             snapshot=snapshot,
             rates=updates.rates,
             groups=groups,
@@ -321,11 +321,11 @@ class StatePublisher(SnapshotPublisher):
             latency=updates.latency,
             flows=updates.flows,
         )
-        return before if picture.is_same(before) else precompute_totals(picture), is_complete
+        return before if state.is_same(before) else precompute_totals(state), is_complete
 
     def _publish(self, updates: _PendingUpdates, state: ClusterState, is_complete: bool) -> None:
         """Notify the listeners, publish the state if it is new, and schedule a resync if events were lost."""
-        loop, before = asyncio.get_running_loop(), self.picture
+        loop, before = asyncio.get_running_loop(), self.state
         self._next_at = loop.time() + BATCH_S
         if not is_complete and self._resync_timer is None:
             has_failed_again = loop.time() - self._resynced_at < MAX_RESYNC_DELAY_S
@@ -341,7 +341,7 @@ class StatePublisher(SnapshotPublisher):
             listener.picture(state)
         if state is before:
             return
-        self.picture = state
+        self.state = state
         if state.snapshot.is_loaded and not before.snapshot.is_loaded:
             freeze_loaded_objects()
         self._on_state(state)
@@ -379,8 +379,8 @@ class StatePublisher(SnapshotPublisher):
         self._schedule_update()
 
 
-def precompute_totals(picture: ClusterState) -> ClusterState:
+def precompute_totals(state: ClusterState) -> ClusterState:
     """Compute and cache the totals over all topics on this thread, so that the UI does not wait for them."""
-    topics = picture.snapshot.topics
+    topics = state.snapshot.topics
     _ = topics.partition_count, topics.health, topics.shares, len(topics)
-    return picture
+    return state

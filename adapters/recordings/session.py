@@ -38,7 +38,7 @@ class RecordingSession:
         self._cluster = cluster
         self._recorder = Recorder(file, name, cluster.pictures.reducer, cluster.poll.rates.store)
         cluster.pictures.listen(self._recorder)
-        self._recorder.picture(cluster.pictures.picture)
+        self._recorder.picture(cluster.pictures.state)
         self._pinned: TopicMap | None = None
         self._chooses_groups = chooses_groups
         self._groups, self._wanted = EMPTY_GROUPS, NO_INTEREST
@@ -52,7 +52,7 @@ class RecordingSession:
     @property
     def problems(self) -> ProblemsSnapshot:
         """Return the cluster's current problems."""
-        return self._cluster.pictures.picture.problems
+        return self._cluster.pictures.state.problems
 
     @property
     def progress(self) -> RecorderProgress:
@@ -106,7 +106,7 @@ class RecordingSession:
 
     def _choose_groups(self) -> None:
         """Update the set of groups that are polled in detail, unless the caller selects them."""
-        picture = self._cluster.pictures.picture
+        picture = self._cluster.pictures.state
         if not self._chooses_groups or picture.groups is self._groups:
             return
         self._groups, wanted = picture.groups, select_groups(picture.groups, picture.problems)

@@ -130,7 +130,7 @@ def test_swapped_ports_are_named_by_doctor_tail_and_the_console(
     assert any(each in tail.stderr for each in named), tail.stderr
     with Live(swapped) as live:
         live.wait(
-            lambda _: {each.reason for each in live.feed.picture.problems.counted_problems} == named,
+            lambda _: {each.reason for each in live.feed.cluster_state.problems.counted_problems} == named,
             SERVER_PATIENCE_S,
         )
 

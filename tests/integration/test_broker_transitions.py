@@ -67,7 +67,8 @@ def test_broker_without_the_listener_is_named_and_stays_in_sync(
             def wait_for_advice(*steps: SuggestedAction) -> None:
                 live.wait(
                     lambda _: (
-                        tuple(each.next for each in live.feed.picture.problems.counted_problems) == steps
+                        tuple(each.next for each in live.feed.cluster_state.problems.counted_problems)
+                        == steps
                     )
                 )
 

@@ -59,7 +59,7 @@ def watch(cluster: Sandbox, stood: dict[str, float]) -> None:
         live.wait(is_fully_loaded)
         began = before = time.monotonic()
         while (now := time.monotonic()) - began < 60 * MINUTES:
-            for problem in live.feed.picture.problems.counted_problems:
+            for problem in live.feed.cluster_state.problems.counted_problems:
                 stood[row(problem)] += now - before
             before = now
             time.sleep(POLL_S)

@@ -99,7 +99,7 @@ def test_failed_log_directory_is_reported_as_the_cause_of_offline_and_under_repl
         assert [*watcher.status()] == [wrong]
         watcher.wait_for(
             "no election is offered",
-            lambda _: not offers_unclean_election(lost, watcher.live.feed.picture.snapshot),
+            lambda _: not offers_unclean_election(lost, watcher.live.feed.cluster_state.snapshot),
         )
         watcher.check_late_console(wrong)
     shutil.rmtree(second, ignore_errors=True)  # the broker has created a new directory

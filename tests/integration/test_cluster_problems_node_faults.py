@@ -159,7 +159,7 @@ def test_disk_replacement_is_reported_as_critical_when_a_broker_restarts_with_an
             real.cluster.replace_disk("broker-2", changes_port=True)
             port = real.cluster.inject_fault(FaultAction.RESTART, "broker-2").nodes[1].port
             logged.wait(
-                lambda _: [each.key for each in logged.feed.picture.problems.counted_problems] == [key]
+                lambda _: [each.key for each in logged.feed.cluster_state.problems.counted_problems] == [key]
             )
 
         (problem,) = watcher.wait("the disk is empty", f"red {key}").counted_problems

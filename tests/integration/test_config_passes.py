@@ -37,11 +37,11 @@ def test_console_reads_configs_only_on_request(cluster, found, monkeypatch, tmp_
         return name
 
     def has_configs(name):
-        topic = feed.picture.snapshot.topics.get(name)
+        topic = feed.cluster_state.snapshot.topics.get(name)
         return None if topic is None else topic.settings.min_isr is not None
 
     def kinds():
-        return {fault.kind for fault in feed.picture.snapshot.faults}
+        return {fault.kind for fault in feed.cluster_state.snapshot.faults}
 
     def wait_for(condition, what):
         wait_until(condition, SERVER_PATIENCE_S, what)
@@ -59,7 +59,7 @@ def test_console_reads_configs_only_on_request(cluster, found, monkeypatch, tmp_
         lambda: has_configs(new) is False and FailureKind.WITHHELD in kinds(), "the new topic is not read"
     )
 
-    feed.submit(lambda live: live._read_configs()).result()
+    feed.submit(lambda live: live.read_configs()).result()
     wait_for(lambda: has_configs(old) and has_configs(new), "both topics are read")
     wait_for(lambda: FailureKind.NOT_REFRESHED in kinds() and not policy.pass_allowed_in, "the age is shown")
     assert policy.reach() is Reach.OUT_OF_REACH
@@ -77,7 +77,7 @@ def test_console_with_a_discovered_ensemble_follows_a_change_to_a_topic_that_is_
     request.addfinalizer(feed.stop)
 
     def retention_ms():
-        topic = feed.picture.snapshot.topics.get(name)
+        topic = feed.cluster_state.snapshot.topics.get(name)
         return None if topic is None else topic.settings.retention_ms
 
     wait_until(retention_ms, SERVER_PATIENCE_S, "the configs are read")
@@ -92,4 +92,4 @@ async def test_optional_read_of_configs_counts_as_safe_only_with_a_session(clust
     )
     async with open_cluster(target, scope=WHOLE_CLUSTER) as opened:
         await opened.snapshot()
-        assert await opened._reads_configs_safely() is is_readable
+        assert await opened.reads_configs_safely() is is_readable

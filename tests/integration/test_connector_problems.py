@@ -41,7 +41,10 @@ class Console:
 
     @property
     def _wrong(self) -> Mapping[str, Problem]:
-        return {f"{one.severity} {one.key}": one for one in self._live.feed.picture.problems.counted_problems}
+        return {
+            f"{one.severity} {one.key}": one
+            for one in self._live.feed.cluster_state.problems.counted_problems
+        }
 
     def wait(self, what: str, *rows: str) -> Mapping[str, Problem]:
         """Wait until exactly these problems are reported."""

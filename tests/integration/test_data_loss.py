@@ -231,15 +231,15 @@ def test_lagging_group_is_reported_as_stopped_once_its_last_commit_is_several_mi
         return (problem := state.problems.by_key.get(key)) is not None and not problem.is_at_least
 
     with Live(target(real.cluster.bootstrap_servers)) as live:
-        live.wait(lambda _: is_dated(live.feed.picture), FAR_BEHIND_S + SERVER_PATIENCE_S)
+        live.wait(lambda _: is_dated(live.feed.cluster_state), FAR_BEHIND_S + SERVER_PATIENCE_S)
         assert time.time() - committed_at > FAR_BEHIND_S - SLACK_S
-        assert live.feed.picture.problems.by_key[key].since == pytest.approx(committed_at, abs=SLACK_S)
+        assert live.feed.cluster_state.problems.by_key[key].since == pytest.approx(committed_at, abs=SLACK_S)
         problems = json.loads(real.ktui("status", "--json", "--groups").stdout)["wrong"]
         (note,) = (problem for problem in problems if problem["key"] == key)
         assert (note["severity"], note["next"]) == ("note", f"ktui group why {topic}")
         assert datetime.fromisoformat(note["since"]).timestamp() == pytest.approx(committed_at, abs=SLACK_S)
         writer.commit(topic, topic, RECORDS)
-        live.wait(lambda _: key not in live.feed.picture.problems.by_key)
+        live.wait(lambda _: key not in live.feed.cluster_state.problems.by_key)
 
 
 def test_topic_review_suggests_no_record_deletion_if_a_timestamp_is_only_hours_in_the_future(

@@ -88,13 +88,13 @@ def test_broker_disk_usage_is_a_warning_at_90_percent_and_critical_at_97_percent
             began = time.monotonic()
             live.wait(
                 lambda _: (
-                    [*map(str, (one.severity for one in live.feed.picture.problems.counted_problems))]
+                    [*map(str, (one.severity for one in live.feed.cluster_state.problems.counted_problems))]
                     == [*severities]
                 ),
                 SERVER_PATIENCE_S,
             )
             report(what, f"{time.monotonic() - began:.1f} s")
-            return live.feed.picture.problems.counted_problems
+            return live.feed.cluster_state.problems.counted_problems
 
         live.wait(is_fully_loaded)
         wait_for("well at first")

@@ -42,7 +42,9 @@ class Console:
 
     @property
     def rows(self) -> Mapping[str, Problem]:
-        return {f"{each.severity} {each.key}": each for each in self._live.feed.picture.problems.problems}
+        return {
+            f"{each.severity} {each.key}": each for each in self._live.feed.cluster_state.problems.problems
+        }
 
     def wait(self, what: str, fact: Callable[[Mapping[str, Problem]], bool]) -> Mapping[str, Problem]:
         def is_met(_: object) -> bool:

@@ -452,7 +452,7 @@ def test_ktui_reports_the_same_hanging_transactions_as_kafkas_find_hanging_comma
     with Live(kafka.target()) as console:
 
         def has_problems() -> bool:
-            problems = console.feed.picture.problems.by_key
+            problems = console.feed.cluster_state.problems.by_key
             is_listed = {key for key in problems if "-transaction:" in key and "open" not in key} == expected
             return is_listed and problems[f"hanging-transaction:{idle}:0"].about.waiting_groups == (idle,)
 

@@ -76,7 +76,7 @@ def differences(**pairs: tuple[object, object]) -> Iterator[str]:
 
 def check_feed(live: Live, truth: Facts, retention_ms: int) -> Iterator[str]:
     """Check the state that an open console displays."""
-    snapshot, problems = live.snapshot, live.feed.picture.problems
+    snapshot, problems = live.snapshot, live.feed.cluster_state.problems
     if (topic := snapshot.topics.get(TOPIC)) is None:
         yield "the topic is missing"
         return

@@ -106,7 +106,7 @@ def fail_task(alias: str, workload: Workload) -> None:
             lambda _: any(
                 problem.key == f"mirror-task-failed:{alias}"
                 and "RecordTooLargeException" in (problem.reason or "")
-                for problem in live.feed.picture.problems.counted_problems
+                for problem in live.feed.cluster_state.problems.counted_problems
             ),
             SERVER_PATIENCE_S,
         )

@@ -34,17 +34,17 @@ def clusters(tmp_path_factory):
 
 
 def running_metric(live: Live) -> list[str]:
-    page = build_metrics_page(live.feed.picture, merge_ranges(()), 0, each_partition=True)
+    page = build_metrics_page(live.feed.cluster_state, merge_ranges(()), 0, each_partition=True)
     samples = (samples for family, samples in page.items() if family.name == "ktui_mirror_running")
     return [text.decode().strip() for each in samples for _, text in each]
 
 
 def problem_keys(live: Live) -> list[str]:
-    return [problem.key for problem in live.feed.picture.problems.counted_problems]
+    return [problem.key for problem in live.feed.cluster_state.problems.counted_problems]
 
 
 def is_standby(live: Live) -> bool:
-    detail = live.feed.picture.groups.details.get("billing")
+    detail = live.feed.cluster_state.groups.details.get("billing")
     return detail is not None and detail.standby_of == "a"
 
 

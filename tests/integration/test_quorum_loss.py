@@ -17,8 +17,8 @@ HEALED_S = 60.0
 
 
 def wait_for(live: Live, fact: Callable[[ProblemsSnapshot], object], within_s: float) -> ProblemsSnapshot:
-    live.wait(lambda _: bool(fact(live.feed.picture.problems)), within_s)
-    return live.feed.picture.problems
+    live.wait(lambda _: bool(fact(live.feed.cluster_state.problems)), within_s)
+    return live.feed.cluster_state.problems
 
 
 @pytest.mark.matrix

@@ -114,7 +114,7 @@ class Run:
 
     def until_same_as_live(self) -> None:
         def lived() -> dict[str, Any]:
-            now = self.live.feed.picture
+            now = self.live.feed.cluster_state
             return {**stable_fields(now.snapshot), **seen_by_both(now.groups, now.connectors, now.problems)}
 
         try:

@@ -280,7 +280,7 @@ def test_healthy_broker_with_constantly_high_network_latency_is_not_reported_as_
         with Live(config) as detailed, Live(replace(config, metrics_urls={})) as plain:
             detailed.feed.witness = plain.feed.witness = states.append
             time.sleep(600)
-            unaided, aided = (live.feed.picture.latency.brokers[2] for live in (plain, detailed))
+            unaided, aided = (live.feed.cluster_state.latency.brokers[2] for live in (plain, detailed))
         once = Why(real, metrics=False, servers=servers)
     diagnoses = {id(state.latency): state.latency.brokers.values() for state in states}.values()
     suspicions = sum(any(each.is_slow for each in brokers) for brokers in diagnoses)

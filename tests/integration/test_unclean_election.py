@@ -53,7 +53,7 @@ def needs_broker_2(snapshot: ClusterSnapshot) -> bool:
 
 
 def assert_reports_the_election(console: Live) -> None:
-    problems = console.feed.picture.problems.counted_problems
+    problems = console.feed.cluster_state.problems.counted_problems
     assert [row(one) for one in problems if "unclean" in one.key] == [f"red unclean-election:{LOSSY}"]
     rows = history(console.timeline, LOSSY)
     elections = [

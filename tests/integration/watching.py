@@ -62,7 +62,7 @@ class Watcher:
 
     @property
     def view(self) -> ProblemsSnapshot:
-        return self.live.feed.picture.problems
+        return self.live.feed.cluster_state.problems
 
     def status(self, *words: str) -> Mapping[str, Any]:
         """Return the problems that count in `ktui status`, by severity and key."""
@@ -94,13 +94,13 @@ class Watcher:
         with Live(replace(self.of, live_log=live_log)) as late:
 
             def is_same(_: object) -> bool:
-                view = late.feed.picture.problems
+                view = late.feed.cluster_state.problems
                 is_dated = not live_log or not any(problem.is_at_least for problem in view.counted_problems)
                 is_reported = sorted(map(row, view.counted_problems)) == sorted(wrong)
                 return is_reported and is_dated and {*not_known} <= {*view.not_known}
 
             late.wait(is_same)
-            state = late.feed.picture
+            state = late.feed.cluster_state
             assert health_verdict(state.snapshot, state.problems).tone is not Tone.GOOD
             for problem in state.problems.counted_problems:
                 before = self.view.by_key[problem.key]

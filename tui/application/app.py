@@ -225,7 +225,7 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
     def _apply_pending_state(self) -> None:
         """Take the pending cluster state, if any, and redraw the parts of the screen that it affects."""
         self._is_waiting = False
-        arrived, shown = self._mailbox.take(), self.state.picture
+        arrived, shown = self._mailbox.take(), self.state.cluster_state
         if arrived is None:
             return
         is_displayed = self.state.take(picture := arrived.picture)
@@ -346,7 +346,9 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
                 if screen.help and disabled_reason(self, screen.command) is None
             )
             self._screen_menu.show(
-                screen_menu_lines(screens, self.state.picture, self.state.settings.keymap, self.size.width)
+                screen_menu_lines(
+                    screens, self.state.cluster_state, self.state.settings.keymap, self.size.width
+                )
             )
             self.command_bar.set_note(())
 

@@ -79,7 +79,11 @@ def _unsupported_reason(shown: ConsoleContext, command: Command) -> str | None:
             if settings.is_demo
             else "Not available in a replay. This command needs a live cluster."
         )
-    if is_replay and command.name in SCREENS and not SCREENS[command.name].is_recorded(shown.state.picture):
+    if (
+        is_replay
+        and command.name in SCREENS
+        and not SCREENS[command.name].is_recorded(shown.state.cluster_state)
+    ):
         return "This recording has no data for that screen."
     if command.name == "earlier" and terminal.is_served():
         return "Recordings are not available in the web view."

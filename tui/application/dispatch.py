@@ -472,7 +472,7 @@ class CommandDispatcher:
         state = self._host.state
 
         async def read() -> None:
-            if message := await run_on_feed(state.feed, lambda cluster: cluster._read_configs()):
+            if message := await run_on_feed(state.feed, lambda cluster: cluster.read_configs()):
                 self._host.remark(message)
             state.refresh()
 

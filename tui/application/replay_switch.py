@@ -73,5 +73,5 @@ def _recreate_app(exited: KtuiApp) -> KtuiApp:
     state = exited.state
     app = KtuiApp(state.feed, replace(_current_settings(exited), first_screen=_root_screen(exited)))
     app.state.times, app.state.pace = state.times, state.pace
-    app.state.take(state.picture)
+    app.state.take(state.cluster_state)
     return app

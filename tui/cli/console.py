@@ -136,8 +136,8 @@ def run_console(
                 uses_utc=is_utc or config.uses_utc,
                 can_switch=ask is not None,
             )
-            app = KtuiApp(feed, settings._for_cluster(feed.picture.snapshot.cluster_id))
-        app.state.take(feed.picture)  # Include the state received so far in the first frame.
+            app = KtuiApp(feed, settings._for_cluster(feed.cluster_state.snapshot.cluster_id))
+        app.state.take(feed.cluster_state)  # Include the state received so far in the first frame.
         _show_connection_notes(app, target)
         app = _run_app(app, target, feed)
         if app.failure is not None or ask is None or not app.wants_another_cluster:
@@ -155,8 +155,8 @@ def _run_app(app: KtuiApp, target: ConnectionConfig, feed: Feed) -> KtuiApp:
     with naming_cluster(() if terminal.is_served() else options_with_zookeeper(target)):
         app = run_with_replays(app)
     if not terminal.is_served():
-        save_topics(target, feed.picture.snapshot)
-        if groups := feed.picture.groups.listed:
+        save_topics(target, feed.cluster_state.snapshot)
+        if groups := feed.cluster_state.groups.listed:
             save_names(target, "groups", (group.name for group in groups))
     return app
 
@@ -181,7 +181,7 @@ def _start_feed(target: ConnectionConfig, name: str, config: Config, *, has_topi
     from ktui._adapters.live.feed import Feed
 
     feed = Feed(target)
-    with feed._metadata_first():
+    with feed.metadata_first():
         from ktui._tui.application.startup_preview import create_startup_preview
 
         charset = detect_charset(config.wants_ascii)

@@ -134,7 +134,7 @@ class WatchedCluster:
             """Update the history periodically, because an unresponsive cluster publishes no new states."""
             while True:
                 await asyncio.sleep(SAVE_INTERVAL_S)
-                self._handle_state(feed, cluster.pictures.picture)
+                self._handle_state(feed, cluster.pictures.state)
 
         feed.submit(update_history)
 
@@ -160,7 +160,7 @@ class WatchedCluster:
         """Take the feed back from a closed console: clear its visible topics and groups, and lock changes again."""
         feed = self.feed
         assert feed is not None
-        target = with_safeguards(feed.cluster.target, feed.picture.snapshot.cluster_id)
+        target = with_safeguards(feed.cluster.target, feed.cluster_state.snapshot.cluster_id)
         if target.is_locked:
             feed.lock.lock()
         if target.via is not None:
@@ -174,7 +174,7 @@ class WatchedCluster:
 
         async def handle_latest_state(cluster: LiveCluster) -> None:
             """Update the summary from the latest cluster state."""
-            self._handle_state(feed, cluster.pictures.picture)
+            self._handle_state(feed, cluster.pictures.state)
 
         feed.submit(handle_latest_state)
 
@@ -305,7 +305,7 @@ class WatchedCluster:
         """Return a label such as "read-only" or "changes locked", or an empty string if there is no protection."""
         if (feed := self.feed) is None:
             return ""
-        target = with_safeguards(feed.cluster.target, feed.picture.snapshot.cluster_id)
+        target = with_safeguards(feed.cluster.target, feed.cluster_state.snapshot.cluster_id)
         if target.is_read_only:
             return "read-only"
         if target.is_locked:

@@ -118,7 +118,7 @@ class ConsoleState:
         self._shown = state
 
     @property
-    def picture(self) -> ClusterState:
+    def cluster_state(self) -> ClusterState:
         """Return the displayed cluster state."""
         return self._shown
 

@@ -28,7 +28,9 @@ class ScreenTabs(TabBar):
         """Refresh the tabs, their badges and the active tab. `places` is the navigation history."""
         badges = tab_badges(state.problems, state.timeline)
         useful = {
-            screen.name for screen in NUMBERED if screen.name in offered and screen.is_useful(state.picture)
+            screen.name
+            for screen in NUMBERED
+            if screen.name in offered and screen.is_useful(state.cluster_state)
         }
         more = Tab("command", state.key("command"), "more", "more", keeps_title=True)
         self.show((*build_tabs(useful, state.settings.keymap, badges), more), current_tab(places))

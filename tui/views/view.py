@@ -150,7 +150,7 @@ class View(Vertical):
     @property
     def cluster_state(self) -> ClusterState:
         """Return the cluster state that is being displayed."""
-        return self.state.picture
+        return self.state.cluster_state
 
     @property
     def _input_count(self) -> int:

@@ -36,7 +36,7 @@ async def find_while_preparing(
     try:
         with in_background(prepare_first()) as preparing:
             topic = await lookup.find()
-            is_valid = lookup._confirmation is not None and not lookup._confirmation.is_corrected
+            is_valid = lookup.confirmation is not None and not lookup.confirmation.is_corrected
             if is_valid and has_started:
                 await preparing
             return topic

@@ -218,8 +218,8 @@ class TailEngine:
             topic = await (find_while_preparing(context, lookup, prepare) if is_first else lookup.find())
         finally:
             context._is_confirming = False
-        if lookup._confirmation is not None:
-            record_confirmation(context, lookup._confirmation, is_first=is_first)
+        if lookup.confirmation is not None:
+            record_confirmation(context, lookup.confirmation, is_first=is_first)
         # Disputed metadata is better than none, but must not replace what the tail already knows.
         return topic if is_first or topic is None else undisputed(topic)
 

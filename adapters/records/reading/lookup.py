@@ -41,7 +41,7 @@ class TopicLookup:
         """The broker that sent the last response to `find`."""
         self.live_brokers: frozenset[int] = frozenset()
         """The brokers that this response listed."""
-        self._confirmation: Confirmation | None = None
+        self.confirmation: Confirmation | None = None
         """What the other brokers made of that response."""
         self._on_unconfirmed: Callable[[TopicDescription], None] | None = None
         self._turn: int | None = None
@@ -54,7 +54,7 @@ class TopicLookup:
         check = MetadataCheck(
             self.pool, [self._topic], timeout_s=self._timeout_s, is_urgent=True, turn=self._turn
         )
-        confirmation = self._confirmation = await check.run(self._take_first_view)
+        confirmation = self.confirmation = await check.run(self._take_first_view)
         view, self._turn = confirmation.view, (self._turn or 0) + 1
         self.responder, self.live_brokers = view.address, frozenset(view.brokers)
         return topic_or_none(describe_all([self._topic], view.metadata, confirmation)[self._topic])

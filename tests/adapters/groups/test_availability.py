@@ -110,7 +110,7 @@ async def test_describing_a_group_exits_2_if_its_offsets_partition_is_offline(
         pool = pool_of({1: broker.address})
         snapshot = AsyncMock(return_value=with_offsets(snapshot_of({1: broker.address}), -1))
         cluster = SimpleNamespace(pool=pool, snapshot=snapshot, load_topics=snapshot, newest=None)
-        cluster._preliminary_snapshot = snapshot
+        cluster.preliminary_snapshot = snapshot
         monkeypatch.setattr(opening, "open_cluster", lambda target, **_: nullcontext(cluster))
         monkeypatch.setattr(reading, "require_topics", lambda snapshot: snapshot)
         try:

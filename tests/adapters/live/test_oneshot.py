@@ -86,7 +86,7 @@ async def test_cluster_snapshot_waits_for_zookeeper_to_report_the_controller() -
     cluster: Any = SimpleNamespace(
         sources=[zookeeper],
         zookeeper=zookeeper,
-        _zookeeper_in_use=zookeeper,
+        zookeeper_in_use=zookeeper,
         poll=poll,
         pool=BrokerPool(()),
         target=ConnectionConfig(),
@@ -131,7 +131,7 @@ async def test_partial_snapshot_lists_the_data_that_was_still_missing_at_the_tim
     target = ConnectionConfig(timeout_s=0.01)
     cluster: Any = SimpleNamespace(
         sources=[SlowSettings()],
-        _zookeeper_in_use=None,
+        zookeeper_in_use=None,
         zookeeper=None,
         poll=polling,
         pool=BrokerPool(()),
@@ -169,7 +169,7 @@ async def test_snapshot_is_partial_if_a_stale_view_could_not_be_replaced(failing
         )
     cluster: Any = SimpleNamespace(
         sources=[SlowSettings()],
-        _zookeeper_in_use=None,
+        zookeeper_in_use=None,
         zookeeper=None,
         poll=polling,
         pool=BrokerPool(()),

@@ -234,7 +234,7 @@ async def test_deleted_topics_and_groups_are_filtered_out_of_the_cached_metrics_
 
     def served(snapshot: ClusterSnapshot, groups: str) -> list[str]:
         """Return the lines served for the cluster alone and alongside another cluster."""
-        cluster.pictures.picture = ClusterState(snapshot, groups=view(*map(listed, groups)))
+        cluster.pictures.state = ClusterState(snapshot, groups=view(*map(listed, groups)))
         pieces = [
             *response_pieces([exporter.current_page()]),
             *response_pieces([exporter.current_page(), {}]),

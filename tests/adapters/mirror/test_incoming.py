@@ -30,7 +30,7 @@ def after(*timestamps: float) -> FlowHeartbeat:
 
 def check(flow: FlowHeartbeat, *ignore: str):
     detector = ProblemDetector()
-    detector._flows, detector.limits = IncomingFlows((flow,)), ProblemLimits(ignore=ignore)
+    detector.flows, detector.limits = IncomingFlows((flow,)), ProblemLimits(ignore=ignore)
     view = detector.check(small(), now=NOW)
     found = [problem for problem in view.problems if problem.kind is ProblemKind.MIRROR_STOPPED]
     return [(problem.key, problem.severity) for problem in found], MIRROR_FLOWS in view.not_known
@@ -81,7 +81,7 @@ def test_alert_for_a_stopped_mirror_flow_resolves_only_if_heartbeats_resume_or_a
 ):
     detector, tracker, snapshot, changes = ProblemDetector(), AlertTracker("standby"), small(), []
     for second in range(0, 400, 10):
-        flows = detector._flows = IncomingFlows((after(-600, -600),) if second < 200 else tuple(later))
+        flows = detector.flows = IncomingFlows((after(-600, -600),) if second < 200 else tuple(later))
         state = ClusterState(snapshot, problems=detector.check(snapshot, now=NOW + second), flows=flows)
         is_recovered = partial(is_confirmed_recovered, state=state, watched_s=3_600, hidden=hidden)
         alerts = tracker.update(problem_sightings(state, lambda _: {}), is_recovered, NOW + second)
@@ -96,7 +96,7 @@ def test_alert_for_a_failed_mirror_task_resolves_only_if_the_task_states_show_it
     assert failure == ("eu-source", 3, "c.TooLarge: 2 MB")
     detector, tracker, snapshot, changes = ProblemDetector(), AlertTracker("standby"), small(), []
     for second in range(0, 400, 10):
-        flows = detector._flows = IncomingFlows(failures={"eu": (failure,)} if second < 200 else later)
+        flows = detector.flows = IncomingFlows(failures={"eu": (failure,)} if second < 200 else later)
         state = ClusterState(snapshot, problems=detector.check(snapshot, now=NOW + second), flows=flows)
         is_recovered = partial(is_confirmed_recovered, state=state, watched_s=3_600, hidden=())
         alerts = tracker.update(problem_sightings(state, lambda _: {}), is_recovered, NOW + second)

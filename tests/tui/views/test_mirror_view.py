@@ -155,7 +155,7 @@ async def test_replay_lists_a_mirroring_problem_but_refuses_to_open_the_mirror_s
     cluster = RecordedCluster(tmp_path / "r")
     stopped_at = cluster.now - 600
     flow = FlowHeartbeat("eu").followed_by(stopped_at, cluster.now - 10).followed_by(stopped_at, cluster.now)
-    cluster.judge._flows = IncomingFlows((flow,))
+    cluster.judge.flows = IncomingFlows((flow,))
     for _ in range(3):
         cluster.second()
     cluster.close()

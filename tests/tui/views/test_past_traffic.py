@@ -83,7 +83,7 @@ async def test_backfilled_rates_are_charted_but_kept_separate_from_live_samples(
         assert "⡇ past" in ui.text
         assert sparkline_samples(state.rates, "orders", 8) == (*[PastRate(2.0)] * 6, 5.0, 5.0)
         assert state.rates.history("orders", 300) == LIVE.history("orders", 300)
-        assert state.picture.rates.past is None
+        assert state.cluster_state.rates.past is None
         assert min(at_ms for _, _, at_ms in logs.lookups if at_ms >= 0) == NOW_MS - 900_000
         await ui.press("3", "enter")
         await ui.until(lambda: "⡇" * 40 in ui.text.partition(" Replicas  ")[2])
@@ -95,7 +95,7 @@ async def test_rate_history_backfill_skips_a_broker_that_turns_out_to_be_slow(
 ) -> None:
     logs = brokers()
     async with open_console(logs, backfills=True) as ui:
-        source, live = ui.app.state.past_traffic, replace(ui.app.state.picture, rates=LIVE)
+        source, live = ui.app.state.past_traffic, replace(ui.app.state.cluster_state, rates=LIVE)
         latency = LatencySnapshot({1: BrokerLatency(1, is_slow=is_slow)})
         source.backfill_if_due(live, NOW_MS)
         source.backfill_if_due(replace(live, latency=latency), NOW_MS)

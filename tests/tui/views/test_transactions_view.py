@@ -113,7 +113,7 @@ async def test_transaction_list_counts_a_transaction_that_spans_two_partitions_o
     async with scanned(tmp_path) as (ui, _):
         await ui.command("transactions")
         await ui.until(lambda: "1 live" in ui.text)
-        scan = ui.app.state.picture.transactions
+        scan = ui.app.state.cluster_state.transactions
         live = scan.transactions[-1]
         ui.feed.publish(transactions=replace(scan, transactions=(live, replace(live, partition=0))))
         await ui.until(lambda: "1 live  on 2 partitions" in ui.text)

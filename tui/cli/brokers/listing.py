@@ -73,7 +73,7 @@ async def describe_brokers(target: ConnectionConfig, ids: Sequence[int], *, as_j
 async def _read_brokers(target: ConnectionConfig) -> tuple[ClusterSnapshot, Sequence[Problem]]:
     """Read the brokers with the evidence that `ktui status` uses, and the problems that decide their states."""
     async with open_cluster(
-        target, with_log_dirs=True, counts_hidden=True, scope=WHOLE_CLUSTER, _role=Role.STATUS
+        target, with_log_dirs=True, counts_hidden=True, scope=WHOLE_CLUSTER, role=Role.STATUS
     ) as cluster:
         snapshot = await cluster.with_reachability(await cluster.snapshot())
     detector = ProblemDetector()

@@ -107,7 +107,7 @@ async def _poll_until_safe(
     cluster: OpenCluster, ids: Sequence[int], rack: str | None, margin: int, wait: _WaitDeadline
 ) -> StopAssessment:
     """Repeat the stop check, and return the first yes, or the last verdicts if time runs out or waiting cannot help."""
-    snapshot = require_topics(await cluster._confirmed_snapshot())
+    snapshot = require_topics(await cluster.confirmed_snapshot())
     print_read_failures(fault for fault in snapshot.faults if fault.what == MIN_ISR)
     nodes, timeout_s = _selected_nodes(snapshot, ids, rack), cluster.target.timeout_s
     probes = StopProbes(cluster.pool, cluster.zookeeper, timeout_s=timeout_s)

@@ -70,7 +70,7 @@ async def _note_differences(cluster: OpenCluster, change: CreateTopic, error: Re
 
     if not is_existing_topic_error(error):
         return
-    reads_configs = bool(change.configs) and await cluster._reads_configs_safely()
+    reads_configs = bool(change.configs) and await cluster.reads_configs_safely()
     admin, timeout_s = cluster.operator.admin, cluster.operator.timeout_s
     read_moves = partial(read_reassignments, admin, timeout_s=timeout_s)
     with optional_reads_timeout(timeout_s):

@@ -159,8 +159,8 @@ def _connection_lines(attempt: ConnectionCheck, is_coloured: bool) -> Iterator[s
         )
         yield f"  {'':<10} hint: {advice}"
         return
-    if attempt._wrong_address is not None:
-        yield f"{prefix}: {steps}, but {colourise(attempt._wrong_address, Tone.BAD, is_coloured=is_coloured)}"
+    if attempt.wrong_address is not None:
+        yield f"{prefix}: {steps}, but {colourise(attempt.wrong_address, Tone.BAD, is_coloured=is_coloured)}"
         yield f"  {'':<10} hint: {WRONG_ADDRESS_ADVICE}"
         return
     if (shared := attempt.shared) is not None:

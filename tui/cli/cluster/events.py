@@ -38,7 +38,7 @@ async def _stream_events(target: ConnectionConfig, *, as_json: bool) -> int:
     from ktui._tui.cli.cluster.event_lines import GroupedEventPrinter, JsonEventPrinter
 
     async with open_cluster(
-        target, with_settings=True, with_connectors=True, follows_replacement=True, _role=Role.STATUS
+        target, with_settings=True, with_connectors=True, follows_replacement=True, role=Role.STATUS
     ) as cluster:
         output = AsyncStdout()
         printer = JsonEventPrinter(cluster.timeline) if as_json else GroupedEventPrinter(cluster.timeline)

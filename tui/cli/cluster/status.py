@@ -153,7 +153,7 @@ async def _run_status(
     dated: ConnectorTimesCache = {}
     scope = WHOLE_CLUSTER if watch_s is None else LIVE
     async with open_cluster(
-        target, counts_hidden=True, ahead=ahead, scope=scope, _role=Role.STATUS
+        target, counts_hidden=True, ahead=ahead, scope=scope, role=Role.STATUS
     ) as cluster:
         while True:
             report = await check_status(target, cluster, watch, dated, groups_s)
@@ -166,7 +166,7 @@ async def _run_status(
                     report.snapshot,
                     groups=groups_s is not None,
                     connectors=has_connectors,
-                    zookeeper=target.zookeeper is not None or cluster._has_checked_ensemble,
+                    zookeeper=target.zookeeper is not None or cluster.has_checked_ensemble,
                 )
                 _print_report(report, target, code, unchecked, as_json=as_json, limit=limit)
             if watch_s is None or not has_reader():

@@ -206,7 +206,7 @@ async def _check_profile(status: ProfileStatus, given: dict[str, Any]) -> None:
         print_connection_notes(target)
         target, is_watching = replace(target, timeout_s=given["timeout_s"]), given["watch_s"] is not None
         async with open_cluster(
-            target, counts_hidden=True, scope=LIVE if is_watching else WHOLE_CLUSTER, _role=Role.STATUS
+            target, counts_hidden=True, scope=LIVE if is_watching else WHOLE_CLUSTER, role=Role.STATUS
         ) as cluster:
             await _poll_cluster(status, cluster, given["groups_s"], given["watch_s"])
     except AdapterError as error:

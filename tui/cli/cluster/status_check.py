@@ -75,13 +75,13 @@ async def _read_snapshot(cluster: OpenCluster) -> ClusterSnapshot:
     from ktui._adapters.common.concurrency import in_background
 
     async def check_internal_topics_early() -> None:
-        if (first := await cluster._preliminary_snapshot(reading)) is not None:
+        if (first := await cluster.preliminary_snapshot(reading)) is not None:
             await cluster.with_internal_topics(first)
 
     with (
         in_background(cluster.snapshot()) as reading,
         in_background(check_internal_topics_early()) as early,
-        in_background(cluster._check_ensemble(reading)) as dialling,
+        in_background(cluster.check_ensemble(reading)) as dialling,
     ):
         snapshot = await reading
         await dialling
@@ -99,10 +99,10 @@ async def _with_facts_for_advice(cluster: OpenCluster, snapshot: ClusterSnapshot
 
     topics = (snapshot.topics.get(note.about.topic or "") for note in check_single_replica_topics(snapshot))
     names = [topic.name for topic in topics if topic is not None and topic.settings.min_isr is None]
-    if names and await cluster._reads_configs_safely():  # A note is not worth a broker's thread.
-        snapshot = await cluster._with_min_isr(snapshot, names)
+    if names and await cluster.reads_configs_safely():  # A note is not worth a broker's thread.
+        snapshot = await cluster.with_min_isr(snapshot, names)
     if snapshot.topics.health.offline and not snapshot.is_unanswered:
-        snapshot = await cluster._with_leader_candidates(snapshot)
+        snapshot = await cluster.with_leader_candidates(snapshot)
     return snapshot
 
 

@@ -21,7 +21,7 @@ async def open_for_groups(
     async with open_cluster(target, scope=scope) as cluster:
         with GroupPrefetch(cluster.pool, timeout_s=target.timeout_s) as prefetch:
             with in_background(cluster.snapshot()) as reading:
-                if (first := await cluster._preliminary_snapshot(reading)) is not None:
+                if (first := await cluster.preliminary_snapshot(reading)) is not None:
                     prefetch.start(first, names)
                 snapshot = await reading
             yield cluster, snapshot, prefetch

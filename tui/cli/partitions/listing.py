@@ -60,7 +60,7 @@ async def list_partitions(
 ) -> int:
     """Print the partitions that match, by topic and index, and return the exit code."""
     async with open_cluster(
-        target, with_settings=True, counts_hidden=True, scope=WHOLE_CLUSTER, _role=Role.STATUS
+        target, with_settings=True, counts_hidden=True, scope=WHOLE_CLUSTER, role=Role.STATUS
     ) as cluster:
         snapshot = await read_snapshot(cluster)
     save_topics(target, snapshot)

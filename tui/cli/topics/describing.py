@@ -43,7 +43,7 @@ async def describe_topics(
         topics = _existing(snapshot, unique_names)
         described = list(zip(topics, details, strict=True))
         missing = [name for name in unique_names if snapshot.topics.get(name) is None]
-        disputed = _disputed_topic_errors(cluster._confirmation, missing)
+        disputed = _disputed_topic_errors(cluster.confirmation, missing)
         absent = [name for name in missing if name not in disputed]
         errors = [*disputed.values(), *(await _missing_topic_errors(cluster, absent) if absent else ())]
         dlq_candidates = (
@@ -80,7 +80,7 @@ async def _read_with_details(
     leaders or brokers.
     """
     with in_background(read_snapshot(cluster)) as reading:
-        if (first := await cluster._preliminary_snapshot(reading)) is not None:
+        if (first := await cluster.preliminary_snapshot(reading)) is not None:
             with in_background(_read_details(cluster, target, first, names, is_distant=True)) as details:
                 if _routing(await reading, names) == _routing(first, names):
                     return reading.result(), await details

@@ -130,7 +130,7 @@ class EventsView(DetailedTableView):
     def build(self) -> Steps[RowModel]:
         """Filter the timeline incrementally and build its row model."""
         state = self.state
-        self._search._use_state(state.picture)
+        self._search._use_state(state.cluster_state)
         groups = yield from self._search.select(state.timeline, self._expanded, state.times)
         return events.EventRows(
             groups, events.EventTimeFormat(state.times, state.now()), state.snapshot.topics

@@ -133,7 +133,7 @@ class QuorumView(TableView):
         if self._history_panel.display:
             width, height = self._history_panel.size
             # Earlier runs are left out, because the leader may have changed while ktui was not running.
-            timeline = self.state.picture.timeline
+            timeline = self.state.cluster_state.timeline
             terms, since = leader_terms(timeline, self.state.snapshot), timeline.since
             self._history_panel.show(
                 leader_history_lines(terms, since, self.state.times, self.state.now(), width, height)

@@ -297,7 +297,7 @@ class ResendForm(FormScreen):
         same key.
         """
         edited, state, original = self._apply_edits(values), self._state, self._draft.original
-        readers = run_steps_sync(self._consumers.update(state.picture.groups, state.problems))
+        readers = run_steps_sync(self._consumers.update(state.cluster_state.groups, state.problems))
         groups = [reader.name for reader in readers.for_topic(edited.topic)]
         lines = [
             *preview.difference_lines(self._draft, edited),

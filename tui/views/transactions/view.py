@@ -84,7 +84,7 @@ class TransactionsView(DetailedTableView):
 
     @property
     def _scan(self) -> TransactionsSnapshot:
-        return self.state.picture.transactions
+        return self.state.cluster_state.transactions
 
     @property
     def _selected(self) -> PartitionTransaction | None:

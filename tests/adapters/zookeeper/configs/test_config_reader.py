@@ -146,7 +146,7 @@ async def test_console_keeps_its_last_values_during_an_outage_and_then_recovers(
             lab.zookeeper.drop()
             lab.configs[MIN_ISR] = "3"
             assert await min_isr(lookup) == FROM_ZNODES
-            assert lookup._config_readers.current.suspects_outage
+            assert lookup.config_readers.current.suspects_outage
         async with asyncio.timeout(PROCESS_PATIENCE_S):
             while await min_isr(lookup) != 3:  # noqa: ASYNC110
                 await asyncio.sleep(0.01)
@@ -220,7 +220,7 @@ async def test_recreated_topic_does_not_get_the_saved_values_of_its_predecessor(
         (b"2", Purpose.AUTOMATIC, WITHHELD),
     ):
         async with lab.process(Role.CONSOLE) as lookup:
-            lookup._config_readers.topic_ids = {"orders": topic_id}
+            lookup.config_readers.topic_ids = {"orders": topic_id}
             with sending_as(purpose):
                 assert await min_isr(lookup) == expected
 
@@ -244,7 +244,7 @@ async def test_backlog_of_notifications_is_listed_once_until_it_changes(lab):
         await min_isr(lookup)
         lab.zookeeper.opcodes.clear()
         link = lookup.pool.bootstrap_link(Lane.BULK, timeout_s=PROCESS_PATIENCE_S)
-        changed_topics = lookup._config_readers.get().changed_topics
+        changed_topics = lookup.config_readers.get().changed_topics
 
         assert sum([len(await changed_topics(link)) for _ in range(4)]) == 600
         assert lab.zookeeper.opcodes.count(GET_CHILDREN) == 1
@@ -258,7 +258,7 @@ async def test_response_at_the_end_of_an_outage_is_not_taken_for_a_firewall(lab,
             inject("refused", lab, outage)
             link = lookup.pool.bootstrap_link(Lane.BULK, timeout_s=PROCESS_PATIENCE_S)
             await link.versions()
-            await lookup._config_readers.get().connect(link)
+            await lookup.config_readers.get().connect(link)
         assert [await min_isr(lookup), await min_isr(lookup)] == [FROM_BROKER, FROM_ZNODES]
 
 
@@ -291,7 +291,7 @@ async def test_notification_names_its_topic_once(lab):
             lab.zookeeper.tree.put(f"/config/changes/config_change_{number:010}", data)
         link = lookup.pool.bootstrap_link(Lane.BULK, timeout_s=PROCESS_PATIENCE_S)
 
-        assert [await lookup._config_readers.get().changed_topics(link) for _ in range(2)] == [
+        assert [await lookup.config_readers.get().changed_topics(link) for _ in range(2)] == [
             {"orders"},
             set(),
         ]

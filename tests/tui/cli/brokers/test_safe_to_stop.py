@@ -79,7 +79,7 @@ def cluster(monkeypatch: pytest.MonkeyPatch) -> Cluster:
             pool=made.brokers.pool,
             snapshot=made.snapshot,
             newest=made.newest,
-            _confirmed_snapshot=made.confirmed_snapshot,
+            confirmed_snapshot=made.confirmed_snapshot,
         )
 
     monkeypatch.setattr(command, "open_cluster", open_cluster)

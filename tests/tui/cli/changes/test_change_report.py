@@ -36,7 +36,7 @@ def admin(monkeypatch, tmp_path) -> FakeAdmin:
     async def open_cluster(target, **_):
         done, executor = AsyncMock(return_value=True), executor_for(admin, target, tmp_path)
         yield SimpleNamespace(
-            operator=executor, wait_until_reachable=done, snapshot=done, _reads_configs_safely=done
+            operator=executor, wait_until_reachable=done, snapshot=done, reads_configs_safely=done
         )
 
     for name in ("changes.run_change", "topics.changing", "groups.changing"):

@@ -95,8 +95,8 @@ def test_status_watch_prints_an_error_instead_of_stale_data_if_the_cluster_is_un
     async def with_reachability(current: ClusterSnapshot) -> ClusterSnapshot:
         return current
 
-    cluster._check_ensemble, cluster._has_checked_ensemble = AsyncMock(), False
-    cluster._preliminary_snapshot = AsyncMock(return_value=None)
+    cluster.check_ensemble, cluster.has_checked_ensemble = AsyncMock(), False
+    cluster.preliminary_snapshot = AsyncMock(return_value=None)
     cluster.snapshot, cluster.with_reachability, cluster.with_internal_topics = (
         snapshot,
         with_reachability,

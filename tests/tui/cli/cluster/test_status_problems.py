@@ -88,8 +88,8 @@ def failed_disk(monkeypatch: pytest.MonkeyPatch) -> None:
     async def open_cluster(_: ConnectionConfig, **__: object) -> AsyncIterator[SimpleNamespace]:
         yield cluster
 
-    cluster._check_ensemble, cluster._has_checked_ensemble = AsyncMock(), False
-    cluster._preliminary_snapshot = AsyncMock(return_value=None)
+    cluster.check_ensemble, cluster.has_checked_ensemble = AsyncMock(), False
+    cluster.preliminary_snapshot = AsyncMock(return_value=None)
     cluster.snapshot, cluster.with_reachability, cluster.with_internal_topics = (
         snapshot,
         with_reachability,

@@ -54,9 +54,9 @@ def shown(monkeypatch: pytest.MonkeyPatch, members: RespondingLink) -> dict[str,
     async def open_cluster(target: ConnectionConfig, **_: object) -> AsyncIterator[Any]:
         pool = SimpleNamespace(link=lambda *_, **__: members, address_of=KnownBrokers().address_of)
         yield SimpleNamespace(
-            _check_ensemble=AsyncMock(),
-            _has_checked_ensemble=False,
-            _preliminary_snapshot=AsyncMock(return_value=None),
+            check_ensemble=AsyncMock(),
+            has_checked_ensemble=False,
+            preliminary_snapshot=AsyncMock(return_value=None),
             with_internal_topics=with_reachability,
             with_reachability=with_reachability,
             snapshot=snapshot,

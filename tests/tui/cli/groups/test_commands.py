@@ -53,7 +53,7 @@ def cluster(monkeypatch: pytest.MonkeyPatch) -> None:
     class Cluster:
         pool = newest = load_topics = None
 
-        async def _preliminary_snapshot(self, complete: object) -> None:
+        async def preliminary_snapshot(self, complete: object) -> None:
             return None
 
         async def snapshot(self) -> ClusterSnapshot:

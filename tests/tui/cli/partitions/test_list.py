@@ -44,7 +44,7 @@ def serve(monkeypatch: pytest.MonkeyPatch) -> Serve:
 async def test_list_asks_a_broker_for_configs_only_when_status_would(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(listing, "open_cluster", opened := Mock(wraps=listing.open_cluster))
     await list_partitions(TARGET, PartitionFilter())
-    assert opened.call_args.kwargs["_role"] is Role.STATUS
+    assert opened.call_args.kwargs["role"] is Role.STATUS
 
 
 def test_state_option_offers_every_state() -> None:

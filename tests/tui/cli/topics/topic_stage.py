@@ -63,7 +63,7 @@ class FakeCluster:
         self.snapshots += 1
         return SNAPSHOT
 
-    async def _preliminary_snapshot(self, complete: object) -> None:
+    async def preliminary_snapshot(self, complete: object) -> None:
         """Do nothing, because the fake cluster has no latency."""
 
     async def topic_names(self) -> list[str]:

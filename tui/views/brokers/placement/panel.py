@@ -56,7 +56,7 @@ class PlacementMap(Vertical):
         self.is_active = False
         """Whether the keys apply to the map. It stays active while the user types a filter."""
         self.name_filter = NameFilter()
-        self._matcher = Matcher(Query(self.name_filter), state.picture)
+        self._matcher = Matcher(Query(self.name_filter), state.cluster_state)
         self._state = state
         self._on_broker = on_broker
         self._broker: object = None
@@ -130,7 +130,7 @@ class PlacementMap(Vertical):
         return model
 
     def _update_selector(self) -> None:
-        before, self._matcher = self._matcher, Matcher(Query(self.name_filter), self._state.picture)
+        before, self._matcher = self._matcher, Matcher(Query(self.name_filter), self._state.cluster_state)
         if self._matcher.cache_key != before.cache_key:
             selector = TopicSelector(lambda topic: self._matcher.matches_topic(topic))
             self._selector = None if self.name_filter.is_empty else selector
