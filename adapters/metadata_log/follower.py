@@ -70,7 +70,7 @@ class LogFollower:
         return self._tail.applied
 
     @property
-    def _is_caught_up(self) -> bool:
+    def is_caught_up(self) -> bool:
         """Return whether all records up to a current high watermark have been reported."""
         return self._high_watermark <= self.offset and is_recent(self._requested_at)
 

@@ -170,7 +170,7 @@ def active_controller(state: MetadataState) -> Controller | None:
     if state.leader is None:
         return None
     node, epoch = state.leader
-    return Controller(node, epoch, "quorum", state.members.controller_endpoint(node), state._elected_at)
+    return Controller(node, epoch, "quorum", state.members.controller_endpoint(node), state.elected_at)
 
 
 def initial_changes(state: MetadataState) -> tuple[BatchJournal, TopicsChange]:

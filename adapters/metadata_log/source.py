@@ -150,7 +150,7 @@ class MetadataLogSource:
         self._apply_defaults()
         assert self._follower.image is not None
         self._check_unreadable(self._follower.image.state)
-        if self._follower._is_caught_up or self._poll_state.log.is_pending:
+        if self._follower.is_caught_up or self._poll_state.log.is_pending:
             self._mark_live()
 
     def _emit(self, events: Sequence[ClusterEvent]) -> None:

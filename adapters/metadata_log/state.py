@@ -178,7 +178,7 @@ class MetadataState:
         self.configs: Final[dict[ConfigResource, dict[str, str]]] = {}
         self.leader: tuple[int, int] | None = None
         """The ID and epoch of the most recently elected quorum leader."""
-        self._elected_at: float | None = None
+        self.elected_at: float | None = None
         self.migration_state = 0
         self.journal = BatchJournal()
         self.unreadable: Final[Counter[tuple[int, int]]] = Counter()
@@ -222,7 +222,7 @@ class MetadataState:
                 self.migration_state, self.journal.has_new_mode = state, True
             case LeaderElected():
                 self.leader, self.journal.has_new_leader = (change.id, epoch), True
-                self._elected_at = at
+                self.elected_at = at
             case UnreadableRecord():
                 self._count_unreadable(change)
             case TransactionMark():
