@@ -59,9 +59,9 @@ class MetricsExporter:
         each_partition: bool = False,
         interval_s: float = GROUPS_INTERVAL_S,
         is_alone: bool = False,
-        _log: Callable[[str], None] = lambda _: None,
+        log: Callable[[str], None] = lambda _: None,
     ) -> None:
-        self._log = _log
+        self._log = log
         self._is_alone = is_alone
         self._interval_s = interval_s
         self._cluster = cluster
@@ -120,13 +120,13 @@ class MetricsExporter:
             if latest.groups is not groups and _group_readings(groups := latest.groups) != rendered:
                 return
             awaits_groups = poller.is_mid_cycle or poller.view is not groups
-            if not awaits_groups and [*map(id, self._offsets.answers)] != [*map(id, offsets)]:
+            if not awaits_groups and [*map(id, self._offsets.responses)] != [*map(id, offsets)]:
                 return
 
     async def _render_pages(self) -> None:
         """Render a page on a worker thread after each change, pausing in proportion to the time that it takes."""
         while True:
-            state, offsets = self._cluster.pictures.state, self._offsets.answers
+            state, offsets = self._cluster.pictures.state, self._offsets.responses
             self._aggregate_if_large("topics", state.snapshot.topics.partition_count)
             self._aggregate_if_large("groups", _count_group_partitions(state.groups))
             read_after = time.time() - 2 * self._interval_s * self._cluster.groups.pace - STALE_GRACE_S

@@ -56,7 +56,7 @@ class OffsetRangePoller:
         """The leaders whose last request failed."""
 
     @property
-    def answers(self) -> tuple[LeaderRanges, ...]:
+    def responses(self) -> tuple[LeaderRanges, ...]:
         """Return each leader's latest unexpired offsets, oldest first, because a partition's leader may have
         just changed.
         """

@@ -205,7 +205,7 @@ class ClusterWatcher:
             each_partition=self.orders.each_partition,
             interval_s=self.orders.interval_s,
             is_alone=self.orders.is_alone,
-            _log=self.orders.say,
+            log=self.orders.say,
         )
         cluster.groups.use_ledger(self._active_groups._ledger)
         async with asyncio.TaskGroup() as tasks:

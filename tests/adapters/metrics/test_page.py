@@ -305,7 +305,7 @@ async def test_topics_and_groups_are_aggregated_separately_and_the_switch_is_log
     state, log = ClusterState(snapshot, groups=view(*map(listed, details), details=details)), []
     poller = SimpleNamespace(pace=1, view=state.groups, is_mid_cycle=False)
     cluster = SimpleNamespace(pool=None, pictures=SimpleNamespace(picture=state), groups=poller)
-    exporter = MetricsExporter(cluster, "c", interval_s=0.1, _log=log.append)
+    exporter = MetricsExporter(cluster, "c", interval_s=0.1, log=log.append)
     with suppress(TimeoutError):
         await asyncio.wait_for(exporter._render_pages(), 3)
     found = samples(b"".join(piece.text() for piece in response_pieces([exporter.page])).decode())
