@@ -34,7 +34,7 @@ class Comparator:
         self, compare: Callable[[Any, Any], bool], literal: object, text: str, zone: tzinfo | None
     ) -> None:
         """Prepare a comparison with `literal`, which was typed as `text`. `zone` applies if a time names none."""
-        self._compare, self._literal, self._text = compare, literal, text
+        self._compare, self._literal, self.text = compare, literal, text
         self._is_equality = compare is operator.eq
         self._is_text = isinstance(literal, str)
         self._decimal = self._read_number(text)
@@ -43,8 +43,8 @@ class Comparator:
             self._number = int(self._decimal) if text.lstrip("+-").isdecimal() else float(text)
         # Two times without a zone are read on the same clock.
         self._zone = UTC if names_zone(text) or self._decimal is not None else zone
-        self._instant = self._read_time(text)
-        self._epoch = None if self._decimal is None else epoch_instant(self._decimal)
+        self.instant = self._read_time(text)
+        self.epoch = None if self._decimal is None else epoch_instant(self._decimal)
 
     def test(self, value: object) -> bool | None:
         """Return the result for one value, or None if the literal has no reading of the value's type."""
@@ -59,23 +59,23 @@ class Comparator:
         return self._test_epoch(value) if self._number is None else self._compare(value, self._number)
 
     def _test_string(self, value: str) -> bool | None:
-        if self._instant is not None:
+        if self.instant is not None:
             if (instant := self._read_time(value)) is not None:
-                return self._compare(instant, self._instant)
-            if _DATED_NAME.match(value) and _DATE.fullmatch(self._text):
-                return self._compare(value, self._text)
+                return self._compare(instant, self.instant)
+            if _DATED_NAME.match(value) and _DATE.fullmatch(self.text):
+                return self._compare(value, self.text)
             number = self._read_number(value)
             return None if number is None else self._test_epoch(number)
         if self._is_equality and (self._is_text or self._decimal is None):
-            return value == self._text
+            return value == self.text
         if self._decimal is not None:
             return self._test_string_with_number(value)
         # Alphabetical order would put every time before "yesterday".
         if not self._is_text or (
-            parse_instant(value, UTC) is not None and not _TIME_PREFIX.fullmatch(self._text)
+            parse_instant(value, UTC) is not None and not _TIME_PREFIX.fullmatch(self.text)
         ):
             return None
-        return self._compare(value, self._text)
+        return self._compare(value, self.text)
 
     def _test_string_with_number(self, value: str) -> bool | None:
         """Compare as numbers where possible, because decimals and Protobuf's 64-bit integers are strings."""
@@ -83,18 +83,18 @@ class Comparator:
             result = self._compare(number, self._decimal)
             # The amount 9.5 is "9.50", but the version 1.10 is not "1.1".
             is_ambiguous = (
-                result and self._is_equality and 0 < _count_decimals(value) < _count_decimals(self._text)
+                result and self._is_equality and 0 < _count_decimals(value) < _count_decimals(self.text)
             )
             return None if is_ambiguous and number != number.to_integral_value() else result
-        if self._epoch is not None and (instant := self._read_time(value)) is not None:
-            return self._compare(instant, self._epoch)
+        if self.epoch is not None and (instant := self._read_time(value)) is not None:
+            return self._compare(instant, self.epoch)
         if self._is_equality or (self._is_text and value[:1].isdigit()):
-            return self._compare(value, self._text)
+            return self._compare(value, self.text)
         return None
 
     def _test_epoch(self, number: float | Decimal) -> bool | None:
-        instant = None if self._instant is None else epoch_instant(number)
-        return None if instant is None else self._compare(instant, self._instant)
+        instant = None if self.instant is None else epoch_instant(number)
+        return None if instant is None else self._compare(instant, self.instant)
 
     def _read_number(self, text: str) -> Decimal | None:
         if _NUMBER.fullmatch(text) is None or (self._is_equality and _IDENTIFIER.match(text)):

@@ -19,7 +19,7 @@ EXAMPLES: Final = "7d, 36h, 90m, 10s, 500ms"
 _FORMAT_HINT: Final = f"expected a duration such as {EXAMPLES}"
 
 
-class _NotADurationError(ValueError):
+class NotADurationError(ValueError):
     """Raised for text that does not resemble a duration."""
 
 
@@ -34,7 +34,7 @@ def parse_duration_ms(text: str) -> int:
     if _MONTH.search(normalized):
         raise ValueError("use 5m for five minutes, or 30d for a month")
     if not normalized or _PART.sub("", normalized):
-        raise _NotADurationError(_FORMAT_HINT)
+        raise NotADurationError(_FORMAT_HINT)
     return round(sum(Decimal(count) * _unit_ms(unit) for count, unit in _PART.findall(normalized)))
 
 
@@ -43,5 +43,5 @@ def _unit_ms(word: str) -> int:
     unit = word.lower()
     unit = _UNIT_NAMES.get(unit.removesuffix("s"), unit)
     if unit not in _UNITS_MS:
-        raise _NotADurationError(_FORMAT_HINT)
+        raise NotADurationError(_FORMAT_HINT)
     return _UNITS_MS[unit]

@@ -90,21 +90,21 @@ class FieldComparison:
     sign: str
     """The operator: a key of COMPARISONS, or `!=`."""
     literal: Literal
-    _typed: str = field(default="", kw_only=True)
+    typed: str = field(default="", kw_only=True)
     """The literal as it was typed without quotes, because `1.10` and `TRUE` can also be strings."""
-    _zone: tzinfo | None = field(default=UTC, kw_only=True)
+    zone: tzinfo | None = field(default=UTC, kw_only=True)
     comparator: Comparator = field(init=False, compare=False, repr=False)
 
     def __post_init__(self) -> None:
-        text = self.literal if isinstance(self.literal, str) else self._typed or json.dumps(self.literal)
+        text = self.literal if isinstance(self.literal, str) else self.typed or json.dumps(self.literal)
         compare = COMPARISONS["==" if self.sign == "!=" else self.sign]
-        object.__setattr__(self, "comparator", Comparator(compare, self.literal, text, self._zone))
+        object.__setattr__(self, "comparator", Comparator(compare, self.literal, text, self.zone))
 
     def holds(self, value: object) -> bool:
         """Return whether the JSON value satisfies the condition."""
-        return bool(self._find(value)) is not (self.sign == "!=")
+        return bool(self.find(value)) is not (self.sign == "!=")
 
-    def _find(self, value: object) -> bool | None:
+    def find(self, value: object) -> bool | None:
         """Return the result of `_test_any`, before `!=` negates it. An array that contains null is not null."""
         return _test_any(self.comparator.test, self.path.select(value), opens_arrays=self.literal is not None)
 
@@ -120,9 +120,9 @@ class FieldRegexMatch:
 
     def holds(self, value: object) -> bool:
         """Return whether the JSON value satisfies the condition."""
-        return bool(self._find(value)) is not self.is_opposite
+        return bool(self.find(value)) is not self.is_opposite
 
-    def _find(self, value: object) -> bool | None:
+    def find(self, value: object) -> bool | None:
         """Return the result of `_test_any`, before `!~` negates it."""
         return _test_any(self._search, self.path.select(value), opens_arrays=True)
 

@@ -13,7 +13,7 @@ from time import time as time_now
 from typing import Final
 
 from ktui._adapters.parsing.durations import (
-    _NotADurationError,
+    NotADurationError,
     collapse_whitespace,
     parse_duration_ms,
 )
@@ -129,7 +129,7 @@ def _parse_normalized(text: str, now_ms: int, zone: tzinfo | None) -> int:
         raise ValueError(TIME_FORMAT_HINT)
     try:
         return now_ms - parse_duration_ms(ago[1])
-    except _NotADurationError:
+    except NotADurationError:
         raise ValueError(TIME_FORMAT_HINT) from None
 
 

@@ -58,7 +58,7 @@ def node_statuses(
             behind=share.replicas - share.in_sync,
             leaders_away=None if away is None else away.get(broker.id, 0),
             is_only_silent=is_up and broker.id in silent,
-            _epoch=broker.epoch,
+            epoch=broker.epoch,
         )
     brokers = {broker.id for broker in snapshot.brokers}
     for id, is_up in _controller_liveness(snapshot):

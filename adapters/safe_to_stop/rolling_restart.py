@@ -57,7 +57,7 @@ class RestartNodeState:
     """The number of partitions that prefer this node but have another leader, or None if not counted."""
     is_only_silent: bool = False
     """Whether the node does not respond to ktui although the cluster still considers it up."""
-    _epoch: int | None = None
+    epoch: int | None = None
     """The broker epoch, if the source reports it. A restart always changes it."""
 
 
@@ -88,7 +88,7 @@ class NodeRestart:
         """Return the node's progress after a new observation, in a rolling restart that began at `began_at`."""
         if self.stage is RestartStage.LEFT_OUT:
             return replace(self, node=node)
-        old_epoch = self.node._epoch if self.stage is RestartStage.TO_GO else self._old_epoch
+        old_epoch = self.node.epoch if self.stage is RestartStage.TO_GO else self._old_epoch
         if not node.is_up:
             away = (
                 self
@@ -131,7 +131,7 @@ class NodeRestart:
             return RestartStage.CATCHING_UP
         if node.leaders_away != 0:
             return RestartStage.LEADERS_AWAY
-        is_same_process = node._epoch is not None and node._epoch == self._old_epoch
+        is_same_process = node.epoch is not None and node.epoch == self._old_epoch
         return RestartStage.TO_GO if is_same_process else RestartStage.DONE
 
 
@@ -185,7 +185,7 @@ class RollingRestart:
                 for turn in updated.in_stages(RestartStage.DONE)
             }
             requeued |= {
-                turn.node.id: replace(turn, _old_epoch=before.node._epoch)
+                turn.node.id: replace(turn, _old_epoch=before.node.epoch)
                 for turn in updated.waits_for
                 if (before := self.turns.get(turn.node.id))
             }

@@ -47,7 +47,7 @@ class VirtualClock:
 
     def __init__(self) -> None:
         self._thread: int | None = None
-        self._now = self._epoch = self._read_at = 0.0
+        self._now = self.epoch = self._read_at = 0.0
         self._is_held = self._is_exact = self._has_children = False
 
     def monotonic(self) -> float:
@@ -67,27 +67,27 @@ class VirtualClock:
         if self._thread is None:
             return real_time()
         if self._is_exact:
-            self._epoch += READ_S
-        return self._epoch + self.monotonic()
+            self.epoch += READ_S
+        return self.epoch + self.monotonic()
 
     def time_ns(self) -> int:
         return real_time_ns() if self._thread is None else int(self.time() * 1e9)
 
     def sleep(self, seconds: float) -> None:
         """Sleep until both the real clock and this one have advanced by `seconds`."""
-        epoch, ends_at = self._epoch, self.monotonic() + seconds
+        epoch, ends_at = self.epoch, self.monotonic() + seconds
         real_sleep(seconds)
         if get_ident() == self._thread:
             self._now = max(self._now, ends_at) if self._is_held else self._now
             return
-        while self._thread and not self._is_exact and self._epoch == epoch and self.monotonic() < ends_at:
+        while self._thread and not self._is_exact and self.epoch == epoch and self.monotonic() < ends_at:
             real_sleep(min(seconds, THREAD_POLL_S))
 
     @contextmanager
     def virtual(self) -> Iterator[None]:
         """Run this thread's event loops on virtual time, which starts at the real time."""
         self._now = self._read_at = real_monotonic()
-        self._epoch = real_time() - self._now
+        self.epoch = real_time() - self._now
         self._is_held, self._has_children = False, other_work.has_children()
         self._thread = get_ident()
         try:
@@ -99,11 +99,11 @@ class VirtualClock:
     def exact(self) -> Iterator[None]:
         """Count monotonic time from zero, and advance it only by skipping. Threads are not waited for."""
         thread, began = self._thread, self.monotonic()
-        self._thread, self._is_exact, self._epoch, self._now = get_ident(), True, self.time(), 0.0
+        self._thread, self._is_exact, self.epoch, self._now = get_ident(), True, self.time(), 0.0
         try:
             yield
         finally:
-            self._read_at, self._now, self._epoch = real_monotonic(), began + self._now, self._epoch - began
+            self._read_at, self._now, self.epoch = real_monotonic(), began + self._now, self.epoch - began
             self._thread, self._is_exact = thread, False
 
     def governs_this_thread(self) -> bool:

@@ -411,14 +411,14 @@ def _build_comparison(
 ) -> FieldComparison:
     """Build the expression that compares a field with an operand. An error quotes the text from `start`."""
     if operand.is_quoted:
-        return FieldComparison(path, operator, unquote_json(operand.text), _zone=now.zone)
+        return FieldComparison(path, operator, unquote_json(operand.text), zone=now.zone)
     try:
         literal = parse_bare_literal(operand.text, is_ordered=operator[0] in "<>")
     except ValueError as error:
         scanner.position = start
         scanner.fail(str(error))
     typed = "" if isinstance(literal, str) else operand.text
-    return FieldComparison(path, operator, literal, _typed=typed, _zone=now.zone)
+    return FieldComparison(path, operator, literal, typed=typed, zone=now.zone)
 
 
 def _parse_json_pair(scanner: FilterScanner, pair: re.Match[str], now: TimeContext) -> Term:

@@ -40,7 +40,7 @@ class FieldTest:
         self._is_negative = (comparison is not None and comparison.sign == "!=") or (
             isinstance(expression, FieldRegexMatch) and expression.is_opposite
         )
-        self._find = expression.holds if isinstance(expression, FieldExists) else expression._find
+        self._find = expression.holds if isinstance(expression, FieldExists) else expression.find
         self._examined = self._uncompared = 0
         self._last_uncompared: Sequence[object] = ()
         self._is_present = self._is_comparable = self._has_envelope = False

@@ -21,10 +21,10 @@ class KeyFieldTest(FieldTest):
         """A number that every matching key has, if there is one."""
         if isinstance(expression, FieldComparison) and expression.sign in ("==", "!=") and self._wants_number:
             comparator = expression.comparator
-            if comparator._epoch is None and comparator._instant is None:
-                self._find = replace(expression, literal=comparator._text)._find
-                is_plain = as_number(comparator._text) is not None
-                self.required_value = comparator._text if is_plain and not self._is_negative else None
+            if comparator.epoch is None and comparator.instant is None:
+                self._find = replace(expression, literal=comparator.text).find
+                is_plain = as_number(comparator.text) is not None
+                self.required_value = comparator.text if is_plain and not self._is_negative else None
 
     def holds_for_key(self, key: bytes, reading: DecodedText | None) -> bool:
         """Return whether a stored key, which is displayed as `reading`, satisfies the condition."""

@@ -28,7 +28,7 @@ class Cluster:
     def __init__(
         self, *topics: Topic, memory_bytes: int = 32_000_000, patience_s: float = 0.0, epoch: float = EPOCH
     ) -> None:
-        self._epoch = epoch
+        self.epoch = epoch
         self.store = RateStore(memory_bytes=memory_bytes)
         self.tracks = {topic.name: TopicRateTracker(topic) for topic in topics}
         self.number = 0
@@ -56,7 +56,7 @@ class Cluster:
         for name, indexes in (failed or {}).items():
             self.tracks[name].fail(indexes)
         tick = Tick(
-            self._epoch + self.number,
+            self.epoch + self.number,
             self.clock,
             self.clock - 1.0,
             1.0,
@@ -75,4 +75,4 @@ class Cluster:
         return self.view
 
     def _view(self) -> RatesSnapshot:
-        return self.store.snapshot(self._epoch + self.number, self.clock, own=None, active_period_s=1.0)
+        return self.store.snapshot(self.epoch + self.number, self.clock, own=None, active_period_s=1.0)

@@ -137,19 +137,19 @@ def test_broker_that_was_only_unresponsive_does_not_count_as_restarted() -> None
 def test_broker_that_returns_with_the_same_epoch_is_waited_for_but_still_needs_a_restart(
     epoch: int | None, stage: RestartStage, is_seen_down: bool
 ) -> None:
-    polls = PolledRestart(replace(ONE, _epoch=7), TWO)
+    polls = PolledRestart(replace(ONE, epoch=7), TWO)
     if is_seen_down:
-        polls.poll(replace(ONE, is_up=False, _epoch=epoch))
-    back = replace(ONE, since=polls.now + 1, _epoch=epoch)
+        polls.poll(replace(ONE, is_up=False, epoch=epoch))
+    back = replace(ONE, since=polls.now + 1, epoch=epoch)
     assert polls.poll(back).advice is RestartAdvice.WAIT
     assert polls.poll(back, later_s=SETTLE_TIME_S).turns[1].stage is stage
 
 
 def test_pause_after_a_finished_rolling_restart_does_not_count_towards_the_next_one() -> None:
-    polls = PolledRestart(replace(ONE, _epoch=7), TWO)
-    polls.restart(replace(ONE, _epoch=8))
+    polls = PolledRestart(replace(ONE, epoch=7), TWO)
+    polls.restart(replace(ONE, epoch=8))
     assert polls.restart(TWO).advice is RestartAdvice.DONE
-    pending = polls.restart(replace(ONE, _epoch=8)).in_stages(RestartStage.TO_GO)
+    pending = polls.restart(replace(ONE, epoch=8)).in_stages(RestartStage.TO_GO)
     assert [turn.node.id for turn in pending] == [1, 2]
 
 

@@ -34,7 +34,7 @@ class ShareMember:
         self._broker = ControllerSocket(port)
         self._group = group
         self.id = str(uuid.uuid4())
-        self._epoch = self._heartbeat(0, [topic]).member_epoch
+        self.epoch = self._heartbeat(0, [topic]).member_epoch
         self._session = 0
 
     def _heartbeat(self, epoch: int, topics: Sequence[str] | None = None) -> Any:
@@ -45,8 +45,8 @@ class ShareMember:
 
     def assigned(self) -> dict[bytes, list[int]]:
         """Return the assigned partitions by topic ID. The result is empty until the coordinator assigns them."""
-        answer = self._heartbeat(self._epoch)
-        self._epoch = answer.member_epoch
+        answer = self._heartbeat(self.epoch)
+        self.epoch = answer.member_epoch
         if answer.assignment is None:
             return {}
         return {part.topic_id.bytes: list(part.partitions) for part in answer.assignment.topic_partitions}
@@ -105,7 +105,7 @@ class StreamsMember:
             0, topology=topology, active_tasks=none, standby_tasks=none, warmup_tasks=none, process_id="p-1",
             rebalance_timeout=_milliseconds(10_000), client_tags=none,
         )  # fmt: skip
-        self._epoch = answer.member_epoch
+        self.epoch = answer.member_epoch
         self._tasks: list[int] = []
 
     def _heartbeat(self, epoch: int, **given: Any) -> Any:
@@ -128,8 +128,8 @@ class StreamsMember:
         """Accept the current assignment, and return the partitions assigned so far."""
         none: list[object] = []
         own = [{"subtopology_id": "0", "partitions": self._tasks}] if self._tasks else none
-        answer = self._heartbeat(self._epoch, active_tasks=own, standby_tasks=none, warmup_tasks=none)
-        self._epoch = answer.member_epoch
+        answer = self._heartbeat(self.epoch, active_tasks=own, standby_tasks=none, warmup_tasks=none)
+        self.epoch = answer.member_epoch
         if answer.active_tasks is not None:
             self._tasks = [index for task in answer.active_tasks for index in task.partitions]
         return self._tasks

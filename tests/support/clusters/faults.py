@@ -49,7 +49,7 @@ class FaultyCluster:
             VersionsInferred(scripted.stamp(), dict.fromkeys(BROKERS, "4.4")),
         )
         self._tracks = {each.name: TopicRateTracker(each) for each in scripted.reducer.snapshot.topics}
-        self._epoch = 1
+        self.epoch = 1
 
     @property
     def picture(self) -> ClusterState:
@@ -86,12 +86,12 @@ class FaultyCluster:
         self.scripted.apply(SourceState(self.scripted.stamp(), "log dirs", f"broker {broker}", reason))
 
     def _move_controller(self, to: int) -> None:
-        self._epoch += 1
+        self.epoch += 1
         stamp, end = self.scripted.stamp(), int(self.scripted.now)
         voters = tuple(QuorumReplica(each, end, 0, 0.1) for each in BROKERS)
         self.scripted.apply(
-            ControllerChanged(stamp, Controller(to, self._epoch, "quorum")),
-            QuorumObserved(stamp, Quorum(to, self._epoch, end, voters, ())),
+            ControllerChanged(stamp, Controller(to, self.epoch, "quorum")),
+            QuorumObserved(stamp, Quorum(to, self.epoch, end, voters, ())),
         )
 
     def _pass(self, ticks: int) -> None:
