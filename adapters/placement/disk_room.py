@@ -81,28 +81,28 @@ class DiskRoom:
         self._is_closed = bool(directories) and not self._open
         found = volumes(directories, separate) or ()
         self._volumes = [volume for volume in found if volume.open_paths]
-        self._rooms = [_room(volume, limit) - arriving_bytes for volume in self._volumes]
+        self.rooms = [_room(volume, limit) - arriving_bytes for volume in self._volumes]
         self._together = sum(_room(volume, limit) for volume in found) - arriving_bytes if found else math.inf
-        self._taken = [0] * len(self._volumes)
+        self.taken = [0] * len(self._volumes)
 
     @property
     def total(self) -> float:
         """Return the bytes that all new replicas together may have. It is negative if not even an empty one fits."""
-        if self.largest < 0 or not self._rooms:
+        if self.largest < 0 or not self.rooms:
             return self.largest
-        return min(self._together, sum(room for room in self._rooms if room > 0))
+        return min(self._together, sum(room for room in self.rooms if room > 0))
 
     @property
     def largest(self) -> float:
         """Return the size of the largest replica that fits. It is negative if not even an empty one fits."""
-        return -1 if self._is_closed else min(self._together, max(self._rooms, default=math.inf))
+        return -1 if self._is_closed else min(self._together, max(self.rooms, default=math.inf))
 
     def fits(self, size: int, path: str | None = None) -> bool:
         """Return whether a replica of this size fits in the directory `path`, or in any directory if it is None."""
         if path is None:
             return size <= self.largest
         index = self._volume_of(path)
-        return path in self._open and size <= self.largest and (index is None or size <= self._rooms[index])
+        return path in self._open and size <= self.largest and (index is None or size <= self.rooms[index])
 
     def take(self, size: int, path: str | None = None) -> str | None:
         """Reserve room for a replica in `path`, or else on the volume with the most room, even if it does not fit.
@@ -114,12 +114,12 @@ class DiskRoom:
             return None
         index = None if path is None else self._volume_of(path)
         if index is None:
-            index = max(range(len(self._rooms)), key=self._rooms.__getitem__)
+            index = max(range(len(self.rooms)), key=self.rooms.__getitem__)
             # Take turns, because directories that look like one volume may be identical empty disks.
             paths = self._volumes[index].open_paths
-            path = paths[self._taken[index] % len(paths)]
-        self._rooms[index] -= size
-        self._taken[index] += 1
+            path = paths[self.taken[index] % len(paths)]
+        self.rooms[index] -= size
+        self.taken[index] += 1
         return path if self._has_choice else None
 
     def release(self, size: int, path: str | None) -> None:
@@ -127,13 +127,13 @@ class DiskRoom:
         self._together += size
         if self._volumes:
             index = 0 if path is None else self._volume_of(path) or 0
-            self._rooms[index] += size
-            self._taken[index] -= 1
+            self.rooms[index] += size
+            self.taken[index] -= 1
 
     def copy(self) -> DiskRoom:
         """Return a copy whose reservations are independent."""
         other = copy.copy(self)
-        other._rooms, other._taken = list(self._rooms), list(self._taken)
+        other.rooms, other.taken = list(self.rooms), list(self.taken)
         return other
 
     def _volume_of(self, path: str) -> int | None:

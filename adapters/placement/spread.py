@@ -54,7 +54,7 @@ class TopicSpread:
         self._rack_weights: dict[Hashable, float] = defaultdict(float)
         for broker, weight in self.weights.items():
             self._rack_weights[self._racks.of(broker)] += weight
-        self._counts: dict[str, dict[int, int]] = {}
+        self.counts_by_topic: dict[str, dict[int, int]] = {}
         self._totals: dict[str, int] = {}
         self._caps: dict[str, dict[int, int]] = {}
         self._caps_by_shape: dict[tuple[int, ...], dict[int, int]] = {}
@@ -63,15 +63,15 @@ class TopicSpread:
         """Return a copy that counts independently."""
         other = copy.copy(self)
         other.received = dict(self.received)
-        other._counts = {topic: dict(counts) for topic, counts in self._counts.items()}
+        other.counts_by_topic = {topic: dict(counts) for topic, counts in self.counts_by_topic.items()}
         return other
 
     def counts(self, topic: str) -> dict[int, int]:
         """Return the topic's replicas by broker. A broker that has none may be absent."""
-        found = self._counts.get(topic)
+        found = self.counts_by_topic.get(topic)
         if found is None:
             replicas = map(self._origin.__getitem__, self.partitions[topic])
-            found = self._counts[topic] = Counter(chain.from_iterable(replicas))
+            found = self.counts_by_topic[topic] = Counter(chain.from_iterable(replicas))
         return found
 
     def fair_share(self, topic: str, broker: int) -> float:
