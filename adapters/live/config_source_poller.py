@@ -50,7 +50,7 @@ class ConfigSourcePoller(Poller):
         super().__init__(state)
         self._readers, self._settings, self._topics = readers, settings, topics
         self._policy = readers.policy
-        readers.topic_ids = topics._ids
+        readers.topic_ids = topics.ids
         self._source: object = None
         self._pass_until = self._saved_at = self._checked_at = -inf
         self._working_at = time.monotonic()
@@ -137,7 +137,7 @@ class ConfigSourcePoller(Poller):
             await reader.connect(self.state.any_broker())
             if time.monotonic() - self._checked_at >= _CHANGES_INTERVAL_S:
                 self._checked_at = time.monotonic()
-                self._settings._reread(await reader.changed_topics(self.state.any_broker()))
+                self._settings.reread(await reader.changed_topics(self.state.any_broker()))
         source = reader, reader.reach, reader.defaults
         if self._source not in (None, source):
             self._settings.refresh_all()
@@ -158,7 +158,7 @@ class ConfigSourcePoller(Poller):
 
     @property
     def _knows_topics(self) -> bool:
-        return self._topics.first_round.is_set() and not self._topics._last_poll_failed
+        return self._topics.first_round.is_set() and not self._topics.last_poll_failed
 
     def _report_outage(self, reader: TopicConfigReader) -> None:
         """Report the loss of a discovered ensemble. A console also reports a broker's overdue response."""

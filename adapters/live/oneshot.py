@@ -97,7 +97,7 @@ class OpenCluster:
         )
         self._is_cross_checked = False
         if cluster.pool.guard.policy.role is not Role.STATUS:  # `status` checks the controller's address.
-            cluster.poll.controller._direct_after_s = _SHORT_COMMAND_S
+            cluster.poll.controller.direct_after_s = _SHORT_COMMAND_S
         self._running = asyncio.create_task(cluster.run(with_connectors=with_connectors))
 
     @property
@@ -205,7 +205,7 @@ class OpenCluster:
         snapshot = self._publisher.snapshot()
         settings = self._cluster.poll.settings
         lacks_settings = snapshot.topics.health.unjudged > 0 and (
-            settings.has_failed or settings._has_withheld_topics
+            settings.has_failed or settings.has_withheld_topics
         )
         return self._mark_partial(snapshot) if has_timed_out or lacks_settings else snapshot
 
@@ -271,7 +271,7 @@ class OpenCluster:
         if refusing:
             with suppress(TimeoutError):
                 async with network_timeout(GRACE_S, self.pool.network):
-                    await self._cluster.poll.brokers._poll_again()
+                    await self._cluster.poll.brokers.poll_again()
         newest = self.newest()
         return not newest.is_unanswered and not _missing_brokers(newest) <= _missing_brokers(snapshot)
 
@@ -327,7 +327,7 @@ class OpenCluster:
         settings.on_names((), (), names)
         with suppress(TimeoutError):
             async with network_timeout(min(_MIN_ISR_TIMEOUT_S, self.target.timeout_s), self.pool.network):
-                await settings.all_asked.wait()
+                await settings.all_requested.wait()
         newest = self.newest()
         topics = newest.reported_topics or newest.topics
         return replace(

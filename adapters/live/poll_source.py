@@ -109,7 +109,7 @@ class PollSource:
         self.advertised = AdvertisedPoller(self.state, self.kind, self.last_error)
         self.mismatches = MismatchPoller(self.state)
         self.moving = ReassignmentsPoller(
-            self.state, snapshot, is_resting=lambda: scope.follows_changes and self.topics._is_resting
+            self.state, snapshot, is_resting=lambda: scope.follows_changes and self.topics.is_resting
         )
         self._snapshot, self._on_rates = snapshot, on_rates
         self.log_dirs = LogDirsPoller(self.state, self.rates.record_log_sizes if with_rates else None)
@@ -146,7 +146,7 @@ class PollSource:
             self._on_brokers,
             snapshot,
             before_report=TopicsFirst(self.state, self.topics).wait,
-            next_header=self.topics._next_header,
+            next_header=self.topics.next_header,
         )
 
     def _create_topics_poller(
@@ -211,8 +211,8 @@ class PollSource:
         Return whether the brokers and topics were replaced.
         """
         for pollers in ((self.brokers, self.controller, self.topics), (self.moving,)):
-            await asyncio.gather(*(poller._poll_again() for poller in pollers if poller in self._pollers))
-        return not (self.brokers._last_poll_failed or self.topics._last_poll_failed)
+            await asyncio.gather(*(poller.poll_again() for poller in pollers if poller in self._pollers))
+        return not (self.brokers.last_poll_failed or self.topics.last_poll_failed)
 
     def _add_cross_check(self, poller: Poller) -> None:
         """Add a poller that compares nodes. A command that reads once runs it only through `cross_check`."""
@@ -324,9 +324,11 @@ class PollSource:
 
     async def _first_health_round(self) -> None:
         await asyncio.gather(
-            self.settings.all_asked.wait(), self.moving.first_round.wait(), self.controller.is_decided.wait()
+            self.settings.all_requested.wait(),
+            self.moving.first_round.wait(),
+            self.controller.is_decided.wait(),
         )
-        if self.each_controller.is_troubled:
+        if self.each_controller.is_quorum_unhealthy:
             await self.each_controller.first_round.wait()
         await self.controller.roles.poll()
         if self.certificates in self._pollers:
@@ -352,7 +354,7 @@ class PollSource:
             return pending
         if not self.controller.is_decided.is_set():
             pending[self.controller.what, self.controller.where] = ""
-        if self.topics.first_round.is_set() and not self.settings.all_asked.is_set():
+        if self.topics.first_round.is_set() and not self.settings.all_requested.is_set():
             pending[self.settings.what, "topics"] = f" with {self.settings.left:,} topics left"
         return pending
 

@@ -98,7 +98,7 @@ class BrokersPoller(Poller):
         self._last_response: ClusterDescription | None = None
         self._described_at = 0.0
         self._fenced_backoffs: defaultdict[int, Backoff] = defaultdict(partial(Backoff, time.monotonic))
-        self._away_at: dict[int, float] = {}
+        self._absent_at: dict[int, float] = {}
         """The start of the last poll that found each broker out of the cluster."""
 
     def period_s(self) -> float:
@@ -200,7 +200,7 @@ class BrokersPoller(Poller):
         """
         state = self.state
         if state.mode is Mode.KRAFT:
-            is_recent = time.monotonic() - state._leader_seen_at < _FAILOVER_S
+            is_recent = time.monotonic() - state.leader_seen_at < _FAILOVER_S
             return state.has_no_quorum and (state.has_majority is False or not is_recent)
         is_unverified = state.target.zookeeper is None and self.where in state.fault_locations(MIN_ISR)
         snapshot = self._snapshot()
@@ -332,12 +332,12 @@ class BrokersPoller(Poller):
         up = set(self.state.up)
         if self.state.silent and self._may_be_frozen():
             up.difference_update(self.state.silent)
-        for broker in {*before, *self.state.brokers, *self._away_at}:
+        for broker in {*before, *self.state.brokers, *self._absent_at}:
             if broker not in up:
-                self._away_at[broker] = self._polled_at
-            elif broker in self._away_at:
+                self._absent_at[broker] = self._polled_at
+            elif broker in self._absent_at:
                 self._fenced_backoffs.pop(broker, None)
-                self.state.pool.renew_connections(broker, opened_before=self._away_at.pop(broker))
+                self.state.pool.renew_connections(broker, opened_before=self._absent_at.pop(broker))
 
     def _to_broker(self, described: DescribedBroker) -> Broker:
         """Convert a described broker to a `Broker` that is up, fenced or missing according to the probes."""
@@ -346,7 +346,7 @@ class BrokersPoller(Poller):
         if described.is_fenced:
             is_responding = self._responding.get(described.id, False)
             state, silent_since = BrokerState.FENCED if is_responding else BrokerState.MISSING, None
-        was_refused = self.state._probe_failures.get(described.id) is FailureKind.REFUSED
+        was_refused = self.state.probe_failures.get(described.id) is FailureKind.REFUSED
         return Broker(
             described.id,
             described.host,

@@ -12,8 +12,8 @@ from ktui._adapters.common.addresses import Address, parse_addresses
 from ktui._adapters.common.errors import AdapterError, ConfigError, NoResponseError
 from ktui._adapters.polling.poller import QUICK_TIMEOUT_S, PollState
 
-_VOTERS: Final = "controller.quorum.voters"
-_BOOTSTRAP: Final = "controller.quorum.bootstrap.servers"
+VOTERS: Final = "controller.quorum.voters"
+BOOTSTRAP: Final = "controller.quorum.bootstrap.servers"
 _MAX_BROKERS_TRIED: Final = 3
 """The number of brokers that are queried for their configuration."""
 
@@ -35,7 +35,7 @@ async def fetch_configured_controllers(state: PollState) -> ConfiguredController
     for broker in _candidate_brokers(state):
         link = state.pool.link(broker, Lane.BULK, timeout_s=QUICK_TIMEOUT_S)
         try:
-            values = await describe_broker_configs(link, broker, keys=(_VOTERS, _BOOTSTRAP))
+            values = await describe_broker_configs(link, broker, keys=(VOTERS, BOOTSTRAP))
         except AdapterError as failure:
             error = failure
             continue
@@ -47,7 +47,7 @@ async def fetch_configured_controllers(state: PollState) -> ConfiguredController
 
 def configured_controllers(configs: Mapping[str, ConfigValue]) -> ConfiguredControllers:
     """Return the controllers' addresses in a broker's configs."""
-    voters, bootstrap = (configs[key].value if key in configs else None for key in (_VOTERS, _BOOTSTRAP))
+    voters, bootstrap = (configs[key].value if key in configs else None for key in (VOTERS, BOOTSTRAP))
     return ConfiguredControllers(parse_voters(voters or ""), _parse_addresses_or_empty(bootstrap or ""))
 
 
@@ -70,6 +70,6 @@ def parse_voters(text: str) -> dict[int, Address]:
 def _parse_addresses_or_empty(text: str) -> tuple[Address, ...]:
     """Parse a comma-separated address list, or return an empty tuple if it is blank or invalid."""
     try:
-        return parse_addresses(text, _BOOTSTRAP) if text.strip() else ()
+        return parse_addresses(text, BOOTSTRAP) if text.strip() else ()
     except ConfigError:
         return ()

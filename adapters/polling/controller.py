@@ -133,7 +133,7 @@ class ControllerPoller(Poller):
         self._errors: dict[QuorumTarget, AdapterError] = {}
         self._rounds = 0
         self._direct_tried_at: dict[Address, float] = {}
-        self._direct_after_s = 0.0
+        self.direct_after_s = 0.0
         """How long to rely on forwarding while that works. A controller with other security logs each attempt."""
         self._read_znode = read_znode
         self._modes_read = modes_read
@@ -156,7 +156,7 @@ class ControllerPoller(Poller):
     async def poll(self) -> None:
         """Query and report the active controller in the way that suits the cluster's mode."""
         await self.state.is_oriented.wait()
-        if self.state._is_migration_enabled and self._modes_read is not None:
+        if self.state.is_migration_enabled and self._modes_read is not None:
             await self._modes_read.wait()  # The first broker's mode need not be that of the others.
         if not self.first_round.is_set():
             self._responded_at = time.monotonic()
@@ -184,7 +184,7 @@ class ControllerPoller(Poller):
             await self._poll_quorum()
             return
         self._forget_quorum()
-        if state._cluster_mode is Mode.MIGRATING:
+        if state.cluster_mode is Mode.MIGRATING:
             # With -z, the ZooKeeper source reports the same controller, along with its epoch.
             if claim is None or state.target.zookeeper is not None:
                 options = (
@@ -199,11 +199,11 @@ class ControllerPoller(Poller):
     async def _read_claim(self) -> ControllerNode | None:
         """Read `/controller` if a KRaft controller may have taken over, and report the resulting mode."""
         state, claim = self.state, None
-        if state._is_migration_enabled and self._read_znode is not None:
+        if state.is_migration_enabled and self._read_znode is not None:
             claim = await self._read_znode()
-        before, state._is_claimed_by_kraft = state._cluster_mode, None if claim is None else claim.is_kraft
-        if state._cluster_mode is not before:
-            state.sink([ClusterIdentified(state.stamp(), None, state._cluster_mode)])
+        before, state.is_claimed_by_kraft = state.cluster_mode, None if claim is None else claim.is_kraft
+        if state.cluster_mode is not before:
+            state.sink([ClusterIdentified(state.stamp(), None, state.cluster_mode)])
         return claim
 
     def _forget_quorum(self) -> None:
@@ -216,7 +216,7 @@ class ControllerPoller(Poller):
     async def _poll_metadata(self) -> None:
         """Read the controller ID from a Metadata response, and report it if the response changed."""
         raw = await fetch_metadata(self.state.any_broker(), [])
-        is_random = self.state._cluster_mode is Mode.MIGRATING  # Brokers never name a KRaft controller.
+        is_random = self.state.cluster_mode is Mode.MIGRATING  # Brokers never name a KRaft controller.
         if raw == self._last_metadata and not is_random:
             self.state.emit()
             return
@@ -301,7 +301,7 @@ class ControllerPoller(Poller):
                 self._errors[node] = error
             else:
                 break
-        for broker in self.state._zookeeper_brokers:
+        for broker in self.state.zookeeper_brokers:
             self._errors.pop(broker, None)  # Its refusal says nothing about the other nodes.
         if self._preferred_node is None and self._pending:
             await self._look_up_controllers()
@@ -378,7 +378,7 @@ class ControllerPoller(Poller):
             address for address in self.state.target.bootstrap_controllers if address not in self.foreign
         ]
         controllers = [*named, *self._endpoints.values(), *self._configured]
-        up = [broker for broker in self.state.up if broker not in self.state._zookeeper_brokers]
+        up = [broker for broker in self.state.up if broker not in self.state.zookeeper_brokers]
         if not (self._rounds or self.state.scope.follows_changes) and self.state.pool.pipelines_reads:
             # The other brokers are still connecting, and cancelling their requests would close those connections.
             up = self.state.nearest_first(up)[:1]
@@ -447,7 +447,7 @@ class ControllerPoller(Poller):
         self.state.has_majority = self._leaderless_since = None
         self.state.quorum_epoch = response.quorum.leader_epoch
         self._on_quorum(response)
-        self._responded_at = self.state._leader_seen_at = time.monotonic()
+        self._responded_at = self.state.leader_seen_at = time.monotonic()
         self._errors.clear()
         self._cancel_pending()
         endpoints = {
@@ -481,7 +481,7 @@ class ControllerPoller(Poller):
         if endpoint is None or endpoint == self._preferred_node:
             return
         now = time.monotonic()
-        if now - self._started_at < self._direct_after_s:
+        if now - self._started_at < self.direct_after_s:
             return
         if now - self._direct_tried_at.get(endpoint, -DIRECT_RETRY_INTERVAL_S) >= DIRECT_RETRY_INTERVAL_S:
             self._direct_tried_at[endpoint] = now
@@ -508,7 +508,7 @@ class ControllerPoller(Poller):
         if cause is _UnknownCause.NO_RESPONSE:
             self._last = None  # The cluster may come back recreated, with epochs starting at 1.
         event = self._leaderless_event() if is_absent else ControllerChanged(stamp, None, reason, kind=kind)
-        is_in_control = self.state._cluster_mode is not Mode.ZOOKEEPER
+        is_in_control = self.state.cluster_mode is not Mode.ZOOKEEPER
         self._emit_without_refresh(*([event] if is_in_control else []), QuorumObserved(stamp, None))
 
     def _leaderless_event(self) -> ControllerChanged:
@@ -552,7 +552,7 @@ class ControllerPoller(Poller):
             return _UnknownCause.NO_ACCESS, FailureKind.OTHER, _CANNOT_AUTHENTICATE
         if (reached or self._pending) and not self._is_cut_off():
             return _UnknownCause.NO_LEADER, FailureKind.OTHER, NO_LEADER
-        reason = _NO_CONTROLLER_RESPONDING if self.state._zookeeper_brokers else NO_NODE_RESPONDING
+        reason = _NO_CONTROLLER_RESPONDING if self.state.zookeeper_brokers else NO_NODE_RESPONDING
         return _UnknownCause.NO_RESPONSE, FailureKind.OTHER, reason
 
     def _is_cut_off(self) -> bool:

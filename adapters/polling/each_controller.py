@@ -43,7 +43,7 @@ class EachControllerPoller(Poller):
 
     def __init__(self, state: PollState) -> None:
         super().__init__(state)
-        self.is_troubled = False
+        self.is_quorum_unhealthy = False
         self._has_leader = True
         self._is_needed = asyncio.Event()
         self._voters: dict[int, Address | None] = {}
@@ -71,17 +71,17 @@ class EachControllerPoller(Poller):
 
         `answer` is None if there is no leader.
         """
-        was_troubled, self._has_leader = self.is_troubled, answer is not None
-        self.is_troubled = answer is None or _has_lagging_voter(answer.quorum)
+        was_unhealthy, self._has_leader = self.is_quorum_unhealthy, answer is not None
+        self.is_quorum_unhealthy = answer is None or _has_lagging_voter(answer.quorum)
         self._absent = set() if answer is None else _absent_voters(answer.quorum)
         if answer is not None:
             self._update_voters(answer)
-        if self.is_troubled:
+        if self.is_quorum_unhealthy:
             self._is_needed.set()
-        if self.is_troubled and not was_troubled:
+        if self.is_quorum_unhealthy and not was_unhealthy:
             # The leader has heard from every voter since, so an earlier failure does not date this outage.
             self._last_results = tuple(last for last in self._last_results if last.answers)
-        if self.is_troubled is not was_troubled:
+        if self.is_quorum_unhealthy is not was_unhealthy:
             self.hurry()
 
     def _update_voters(self, response: QuorumResponse) -> None:
@@ -106,8 +106,8 @@ class EachControllerPoller(Poller):
         await self._is_needed.wait()
         if self.state.mode is Mode.ZOOKEEPER and not self.state.target.bootstrap_controllers:
             # The last KRaft broker has been rolled back, so no leader will report again.
-            self.is_troubled = False
-        if not self.is_troubled:
+            self.is_quorum_unhealthy = False
+        if not self.is_quorum_unhealthy:
             self._is_needed.clear()
         if None in self._voters.values() or not self._voters:
             await self._look_up_addresses()

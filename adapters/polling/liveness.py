@@ -191,7 +191,7 @@ class LivenessPoller(Poller):
         try:
             await ping(self.state.pool.link(broker, lane, timeout_s=timeout_s, is_urgent=True))
         except AdapterError as error:
-            self.state._probe_failures[broker] = error.kind
+            self.state.probe_failures[broker] = error.kind
             if error.kind is FailureKind.CLIENT_CERTIFICATE:
                 self._rejected_at[broker] = time.monotonic()
             return error

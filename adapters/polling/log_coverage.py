@@ -35,7 +35,7 @@ class LogCoverage:
         self.defaults = UNKNOWN_SETTINGS
         """The topic defaults in the brokers' config files, which the log does not contain."""
         self._started_at = time.monotonic()
-        self._has_polled_topics = False
+        self.has_polled_topics = False
 
     @property
     def is_wanted(self) -> bool:
@@ -63,4 +63,4 @@ class LogCoverage:
         if self.state is LogState.STARTING:
             return time.monotonic() - self._started_at < HEAD_START_S
         # Topics that were already polled are on display until the log replaces them, so they must stay current.
-        return self.is_live or (self.state is LogState.LOADING and not self._has_polled_topics)
+        return self.is_live or (self.state is LogState.LOADING and not self.has_polled_topics)

@@ -71,7 +71,7 @@ class MissedUpdates:
         """Return the brokers whose view of a topic differs from the controller's, and does not move."""
         controller, self.authority = current.metadata.header.controller_id, None
         if (
-            self._state._cluster_mode is not Mode.ZOOKEEPER
+            self._state.cluster_mode is not Mode.ZOOKEEPER
             or controller is None
             or controller not in current.brokers
         ):

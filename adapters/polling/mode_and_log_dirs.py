@@ -110,7 +110,7 @@ class ReassignmentsPoller(Poller):
         await self.state.is_oriented.wait()
         if self.state.mode is Mode.ZOOKEEPER:
             await self.state.is_controller_told.wait()
-        if self.state.mode is not Mode.ZOOKEEPER or self.state._is_claimed_by_kraft:
+        if self.state.mode is not Mode.ZOOKEEPER or self.state.is_claimed_by_kraft:
             return self.state.any_broker(Lane.FORWARD)
         if self.state.controller_id is None:
             raise NoResponseError("no controller is available")
@@ -224,7 +224,7 @@ class ModePoller(EachBrokerPoller):
             await self.state.is_oriented.wait()
         brokers = self.state.up
         self._modes = {broker: mode for broker, mode in self._modes.items() if broker in brokers}
-        self.state._unmigrated_brokers.intersection_update(self._snapshot().shares)
+        self.state.unmigrated_brokers.intersection_update(self._snapshot().shares)
         await self.poll_due_brokers()
         self._on_releases(self._releases.values())
         # This includes brokers that did not respond, so it does not count as hearing from the cluster.
@@ -312,10 +312,10 @@ class ModePoller(EachBrokerPoller):
         mode = detect_mode(versions)
         if broker is not None:
             self._modes[broker], self._is_migrating[broker] = mode, versions.is_migrating
-        self.state._zookeeper_brokers = {each for each, own in self._modes.items() if own is Mode.ZOOKEEPER}
-        self.state._unmigrated_brokers.difference_update(self._modes)
-        self.state._unmigrated_brokers.update(self.state._zookeeper_brokers)
-        self.state._is_migration_enabled = versions.is_migrating and all(
+        self.state.zookeeper_brokers = {each for each, own in self._modes.items() if own is Mode.ZOOKEEPER}
+        self.state.unmigrated_brokers.difference_update(self._modes)
+        self.state.unmigrated_brokers.update(self.state.zookeeper_brokers)
+        self.state.is_migration_enabled = versions.is_migrating and all(
             map(self._is_migrating.get, self._modes)
         )
         modes = {*self._modes.values(), mode} - {Mode.UNKNOWN}
@@ -326,7 +326,7 @@ class ModePoller(EachBrokerPoller):
         self.state.metadata_version = text or self.state.metadata_version
         self.state.is_kind_told = True
         self.state.orient()
-        self.state.emit(ClusterIdentified(self.state.stamp(), None, self.state._cluster_mode, text))
+        self.state.emit(ClusterIdentified(self.state.stamp(), None, self.state.cluster_mode, text))
 
 
 class LogDirsPoller(EachBrokerPoller):

@@ -94,19 +94,19 @@ class PollState:
     """The epoch of the quorum's leader, or 0 while no leader is known."""
     may_zookeeper_work: bool = False
     """Whether ktui's own failure to reach ZooKeeper is no evidence: a broker reaches it, or is yet to be asked."""
-    _zookeeper_brokers: Collection[int] = ()
+    zookeeper_brokers: Collection[int] = ()
     """The brokers that are known to run in ZooKeeper mode."""
-    _unmigrated_brokers: set[int] = field(default_factory=set)
+    unmigrated_brokers: set[int] = field(default_factory=set)
     """The brokers that were last seen in ZooKeeper mode, including those that are down but still have replicas."""
-    _is_migration_enabled: bool = False
+    is_migration_enabled: bool = False
     """Whether all brokers would let a KRaft controller take over. They do not report whether one has."""
-    _is_claimed_by_kraft: bool | None = None
+    is_claimed_by_kraft: bool | None = None
     """Whether a KRaft controller then holds `/controller`, or None if ZooKeeper has not been read."""
-    _leader_seen_at: float = -inf
+    leader_seen_at: float = -inf
     """The monotonic time at which the quorum last had a leader."""
-    _probe_failures: dict[int, FailureKind] = field(default_factory=dict)
+    probe_failures: dict[int, FailureKind] = field(default_factory=dict)
     """How each broker's last failed liveness probe ended."""
-    _denials: dict[int, tuple[float, float]] = field(default_factory=dict)
+    denials: dict[int, tuple[float, float]] = field(default_factory=dict)
     """The monotonic times at which each leader first and last denied that it leads, until it stops doing so."""
 
     def __post_init__(self) -> None:
@@ -115,14 +115,14 @@ class PollState:
         if self.target.traffic_bytes_per_s is not None:
             self.allowance = TrafficLimiter(self.target.traffic_bytes_per_s)
         if self.allowance is not None:
-            gate.budget = self.allowance._budget
+            gate.budget = self.allowance.budget
 
     @property
-    def _cluster_mode(self) -> Mode:
+    def cluster_mode(self) -> Mode:
         """Return the mode of the cluster. `mode` is that of its brokers, which decides the requests they accept."""
-        if self.mode is Mode.KRAFT and self._unmigrated_brokers:
+        if self.mode is Mode.KRAFT and self.unmigrated_brokers:
             return Mode.MIGRATING
-        may_be_claimed = self._is_migration_enabled and self._is_claimed_by_kraft is not False
+        may_be_claimed = self.is_migration_enabled and self.is_claimed_by_kraft is not False
         return Mode.MIGRATING if self.mode is Mode.ZOOKEEPER and may_be_claimed else self.mode
 
     @property
@@ -155,11 +155,11 @@ class PollState:
         if self.is_kind_told and self.brokers and not self.awaits_replicas:
             self.is_oriented.set()
 
-    def _record_leadership(self, leader: int, *, is_denied: bool) -> None:
+    def record_leadership(self, leader: int, *, is_denied: bool) -> None:
         """Record whether a leader has just denied that it leads some of its partitions."""
-        first_at, _ = self._denials.pop(leader, (time.monotonic(), None))
+        first_at, _ = self.denials.pop(leader, (time.monotonic(), None))
         if is_denied:
-            self._denials[leader] = first_at, time.monotonic()
+            self.denials[leader] = first_at, time.monotonic()
 
     def stamp(self) -> Stamp:
         """Return an event stamp with the current time and polling as the source."""
@@ -248,7 +248,7 @@ class Poller(ABC):
         self.first_round = asyncio.Event()
         self._hurry = asyncio.Event()
         self._next_poll_done = asyncio.Event()
-        self._last_poll_failed = False
+        self.last_poll_failed = False
 
     @abstractmethod
     def period_s(self) -> float:
@@ -273,7 +273,7 @@ class Poller(ABC):
         """Poll again now instead of waiting for the interval."""
         self._hurry.set()
 
-    async def _poll_again(self) -> None:
+    async def poll_again(self) -> None:
         """Have `run` start another poll now, and wait until that has succeeded or failed."""
         self._hurry.set()
         await self._next_poll_done.wait()
@@ -300,7 +300,7 @@ class Poller(ABC):
             waiting.append(self._next_poll_done)
             self._next_poll_done = asyncio.Event()
             if self.is_covered:
-                self._last_poll_failed = False
+                self.last_poll_failed = False
                 self.on_covered()
                 _release(waiting)
                 await self._sleep_unless_hurried(self.period_s())
@@ -311,10 +311,10 @@ class Poller(ABC):
                 if isinstance(error, NoResponseError) and not has_failed:
                     has_failed = True
                     continue
-                self._last_poll_failed = True
+                self.last_poll_failed = True
                 self.on_failure(error)
             else:
-                has_failed = self._last_poll_failed = False
+                has_failed = self.last_poll_failed = False
                 self.state.clear_fault(self.what, self.where)
                 if not self.repeats:
                     self.first_round.set()
@@ -360,11 +360,11 @@ class TrafficLimiter:
     """A token bucket that limits polling traffic to an average number of bytes per second, sent plus received."""
 
     def __init__(self, bytes_per_s: float, *, clock: Callable[[], float] = monotonic) -> None:
-        self._budget = TrafficBudget(bytes_per_s, clock=clock)
+        self.budget = TrafficBudget(bytes_per_s, clock=clock)
         self._total_bytes = 0
 
     def wait_s(self, moved: int) -> float:
         """Return the seconds to pause before the next request, given the total bytes `moved` so far."""
-        self._budget.spend(moved - self._total_bytes)
+        self.budget.spend(moved - self._total_bytes)
         self._total_bytes = moved
-        return self._budget.debt_s()
+        return self.budget.debt_s()

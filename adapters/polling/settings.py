@@ -83,7 +83,7 @@ class SettingsPoller(Poller):
         self._all_refreshed_at = time.monotonic()
         self._priority_refreshed_at = time.monotonic()
         self.has_failed = False
-        self.all_asked = asyncio.Event()
+        self.all_requested = asyncio.Event()
 
     def period_s(self) -> float:
         return 0.0 if self._due and not self.has_failed and not self.is_covered else PERIOD_S
@@ -99,7 +99,7 @@ class SettingsPoller(Poller):
         return len(self._due) > len(self._in_flight) and not (self.has_failed or self.is_covered)
 
     @property
-    def _has_withheld_topics(self) -> bool:
+    def has_withheld_topics(self) -> bool:
         return any(error.kind is FailureKind.WITHHELD for error in self._refused.values())
 
     @property
@@ -112,7 +112,7 @@ class SettingsPoller(Poller):
         for names in (self._due, self._known, self._skipped, self._unknown_to_broker, self._refused):
             names.clear()
         if self.state.log.is_live:
-            self.all_asked.set()
+            self.all_requested.set()
 
     def on_names(self, fresh: Collection[str], removed: Collection[str], short: Collection[str]) -> None:
         """Queue the new topics (`fresh`) and drop the `removed` ones.
@@ -143,10 +143,10 @@ class SettingsPoller(Poller):
         """Queue topics and trigger an immediate poll."""
         self._due.update(dict.fromkeys(names))
         if names:
-            self.all_asked.clear()
+            self.all_requested.clear()
             self.hurry()
 
-    def _reread(self, names: Collection[str]) -> None:
+    def reread(self, names: Collection[str]) -> None:
         """Queue the known topics among these, even if a pending request is about to return their old values."""
         self._in_flight.difference_update(names)
         self._enqueue(self._known.keys() & names)
@@ -158,7 +158,7 @@ class SettingsPoller(Poller):
         self.hurry()
 
     async def poll(self) -> None:
-        """Fetch the configs of the topics that are due, and set `all_asked` if none remain."""
+        """Fetch the configs of the topics that are due, and set `all_requested` if none remain."""
         self.has_failed = False
         self._enqueue_stale()
         if self._due:
@@ -168,13 +168,13 @@ class SettingsPoller(Poller):
                 # Connect now, to be ready when the first problem appears.
                 await self._link(Lane.BULK).versions()
         if not self._due:
-            self.all_asked.set()
+            self.all_requested.set()
 
     def on_failure(self, error: AdapterError) -> None:
-        """Report a failed poll, and release the tasks that wait for `all_asked`."""
+        """Report a failed poll, and release the tasks that wait for `all_requested`."""
         self.has_failed = True
         super().on_failure(error)
-        self.all_asked.set()
+        self.all_requested.set()
 
     async def _fetch_due(self) -> None:
         """Fetch the configs of the next due topics in concurrent batches. Raises the first batch's error, if any."""

@@ -87,7 +87,7 @@ class StaleViewPoller(Poller):
                 dropped = await self._find_dropped(confirmation, authority, is_routine=is_routine)
             suspects = {*self._inactive_brokers(), *self.state.silent}
             report_hung_brokers(self.state, suspects, confirmation.view.brokers.values())
-            has_news, self.uninformed = not uninformed <= self._stale, uninformed
+            has_changed, self.uninformed = not uninformed <= self._stale, uninformed
             # A broker that is shutting down can be behind for its last moments.
             self._stale = uninformed | (dropped & self._suspects if is_routine else dropped)
             self._suspects = dropped
@@ -96,7 +96,7 @@ class StaleViewPoller(Poller):
             if authority is not None and authority.address is not None:
                 # Otherwise each lane picks any other broker, which may be stale too.
                 self.state.pool.choice.prefer(self.state.pool.endpoint(authority.address))
-        return has_news
+        return has_changed
 
     def _rejoined_brokers(self) -> set[int]:
         """Return the brokers whose fault no longer counts, because they have registered since."""

@@ -100,24 +100,24 @@ class TopicsPoller(Poller):
         self._header: MetadataHeader | None = None
         self._header_arrived = asyncio.Event()
         self._short: set[str] = set()
-        self._ids: dict[str, bytes | None] = {}
+        self.ids: dict[str, bytes | None] = {}
 
     def period_s(self) -> float:
         """Return the polling interval that keeps responses within the traffic budget."""
         gentle_s = min(self.bytes / GENTLE_BYTES_PER_S, GENTLE_S)
-        resting_s = min(self.bytes // _RESTING_BYTES_PER_S, REST_PERIOD_S) if self._is_resting else 0
+        resting_s = min(self.bytes // _RESTING_BYTES_PER_S, REST_PERIOD_S) if self.is_resting else 0
         return max(PERIOD_S, gentle_s, resting_s, self.bytes / BYTES_PER_S)
 
     @property
-    def _is_resting(self) -> bool:
+    def is_resting(self) -> bool:
         """Return whether all partitions are in sync, and nothing has changed for `REST_AFTER_S`."""
         is_unchanged = self._requested_at - self._unchanged_since >= REST_AFTER_S
         return is_unchanged and not self._short and self.state.may_rest
 
-    async def _next_header(self) -> MetadataHeader | None:
+    async def next_header(self) -> MetadataHeader | None:
         """Return the header of this second's response, if the cluster is at rest and the response is prompt."""
         is_prompt = self._took_s is not None and self._took_s < SHARED_RESPONSE_S
-        if is_prompt and self._is_resting and not (self.is_paced or self.is_covered):
+        if is_prompt and self.is_resting and not (self.is_paced or self.is_covered):
             self._header_arrived.clear()
             with suppress(TimeoutError):
                 async with asyncio.timeout(SHARED_RESPONSE_S):
@@ -128,7 +128,7 @@ class TopicsPoller(Poller):
     @property
     def names(self) -> Collection[str]:
         """Return the names of all topics that brokers have reported."""
-        return self._ids.keys()
+        return self.ids.keys()
 
     @property
     def is_paced(self) -> bool:
@@ -152,7 +152,7 @@ class TopicsPoller(Poller):
         Use this when a better source has taken over and the polled state was dropped.
         """
         self.decoder, self.bytes = MetadataDecoder(), 0
-        self._ids.clear()
+        self.ids.clear()
         self._short.clear()
         self._missing.clear()
 
@@ -190,7 +190,7 @@ class TopicsPoller(Poller):
             await asyncio.sleep(0)
             if decoder is not self.decoder:
                 return
-        self.state.log._has_polled_topics = True
+        self.state.log.has_polled_topics = True
         self.state.emit(
             TopicsReplaced(
                 self.state.stamp(), metadata.changed, removed, is_complete=True,
@@ -199,7 +199,7 @@ class TopicsPoller(Poller):
         )  # fmt: skip
         self.hidden.names.update(missing.hidden)
         self._report_topic_errors(metadata.topic_errors)
-        await self.hidden.check(self._ids.keys(), self.bytes)
+        await self.hidden.check(self.ids.keys(), self.bytes)
 
     async def _classify_missing(self, metadata: WholeMetadata) -> MissingNames:
         """Return which topics missing from the response are deleted and which are hidden.
@@ -236,9 +236,9 @@ class TopicsPoller(Poller):
     def _update_topic_ids(self, changed: Collection[TopicState], removed: Collection[str]) -> list[str]:
         """Update the stored topic IDs, and return the names of the topics that are new or were recreated."""
         for name in removed:
-            self._ids.pop(name, None)
-        fresh = [state.name for state in changed if self._ids.get(state.name, b"") != state.id]
-        self._ids.update((state.name, state.id) for state in changed)
+            self.ids.pop(name, None)
+        fresh = [state.name for state in changed if self.ids.get(state.name, b"") != state.id]
+        self.ids.update((state.name, state.id) for state in changed)
         return fresh
 
     def _request_timeout_s(self) -> float:
@@ -346,7 +346,7 @@ class VisibleTopicsPoller(Poller):
         denials.record({name: error_for_code(code) for name, code in metadata.topic_errors.items()})
         if self.is_covered:
             return
-        if self._last_poll is not None and self._last_poll[0] == names and self._all_topics._is_resting:
+        if self._last_poll is not None and self._last_poll[0] == names and self._all_topics.is_resting:
             self._all_topics.hurry()  # Other topics have probably changed too.
         self._last_poll = current
         self._corrected.update(names)

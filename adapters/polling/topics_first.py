@@ -31,4 +31,4 @@ class TopicsFirst:
         if has_switched or any(each in self._state.up and each not in active for each in self._state.silent):
             with suppress(TimeoutError):
                 async with network_timeout(_MAX_WAIT_S if has_switched else _MAX_FENCED_WAIT_S, pool.network):
-                    await self._topics._poll_again()
+                    await self._topics.poll_again()

@@ -58,7 +58,7 @@ class WrongAddressPoller(Poller):
         shared = [*addresses.values()]
         denials = {
             broker: times
-            for broker, times in state._denials.items()
+            for broker, times in state.denials.items()
             if broker in addresses and shared.count(addresses[broker]) == 1
         }
         state.clear_faults_except(self.what, [*map(broker_location, denials)])

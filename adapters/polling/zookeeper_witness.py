@@ -140,7 +140,7 @@ class ZooKeeperWitnessPoller(Poller):
             # Without ZooKeeper's address, the topic configs are read through the brokers in any case.
             if self.state.target.zookeeper is not None and not await _can_spare_a_thread(link, broker):
                 return None
-            self._has_held_back = not self._may_ask(snapshot)
+            self._has_held_back = not self._may_request(snapshot)
             if self._has_held_back:
                 return None
             is_connected = True
@@ -151,7 +151,7 @@ class ZooKeeperWitnessPoller(Poller):
             return False if is_blocked else None
         return True if configs else None  # A broker refuses a forbidden topic without reading ZooKeeper.
 
-    def _may_ask(self, snapshot: ClusterSnapshot) -> bool:
+    def _may_request(self, snapshot: ClusterSnapshot) -> bool:
         """Return whether the request is worth a thread, and will not be repeated by run after run.
 
         A scheduled check in a new container does not know of the requests that its predecessors left blocked.

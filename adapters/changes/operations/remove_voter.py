@@ -33,7 +33,7 @@ from ktui._adapters.common.addresses import Address
 from ktui._adapters.common.formats import plural
 from ktui._adapters.common.suggestions import suggest
 from ktui._adapters.parsing.fields import Field
-from ktui._adapters.polling.configured_controllers import _BOOTSTRAP, _VOTERS, configured_controllers
+from ktui._adapters.polling.configured_controllers import BOOTSTRAP, VOTERS, configured_controllers
 from ktui._adapters.polling.poller import QUICK_TIMEOUT_S
 from ktui._frozen import frozen
 
@@ -198,7 +198,7 @@ async def _broker_warnings(context: PlanContext, remaining: Collection[Address])
     brokers = sorted(context.identity.brokers)
 
     async def knows_a_voter(broker: int) -> bool:
-        describe = partial(describe_broker_configs, broker_id=broker, keys=(_VOTERS, _BOOTSTRAP))
+        describe = partial(describe_broker_configs, broker_id=broker, keys=(VOTERS, BOOTSTRAP))
         known = configured_controllers(
             await context.admin.client.on_broker(ApiKey.DESCRIBE_CONFIGS, broker, describe)
         )
@@ -213,7 +213,7 @@ async def _broker_warnings(context: PlanContext, remaining: Collection[Address])
         "and DescribeConfigs on Cluster.",
     }
     return [
-        template.format(config=_BOOTSTRAP, brokers=f"{plural(len(found), 'broker')} {format_ids(found)}")
+        template.format(config=BOOTSTRAP, brokers=f"{plural(len(found), 'broker')} {format_ids(found)}")
         for outcome, template in templates.items()
         if (found := [broker for broker, result in zip(brokers, results, strict=True) if result is outcome])
     ]

@@ -258,7 +258,7 @@ class RatesPoller(Poller):
     def _handle_topic_errors(self, leader: int, error_codes: Mapping[str, int]) -> None:
         """Signal stale leader metadata and report authorization failures, based on a leader's error codes."""
         is_denied = any(code in STALE_LEADER for code in error_codes.values())
-        self.state._record_leadership(leader, is_denied=is_denied)
+        self.state.record_leadership(leader, is_denied=is_denied)
         if is_denied:
             self._on_stale_leaders()
         forbidden = sorted(name for name, code in error_codes.items() if code in AUTHORIZATION_ERRORS)

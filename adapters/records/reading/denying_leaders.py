@@ -31,13 +31,13 @@ class DenyingLeaders:
     async def explain(self, pool: BrokerPool, cursors: Collection[PartitionCursor]) -> None:
         """Name the wrong address as the trouble of each partition that it affects."""
         for cursor in cursors:
-            if cursor._denials < _MIN_DENIALS or cursor.leader < 0:
+            if cursor.denials < _MIN_DENIALS or cursor.leader < 0:
                 continue
             if time.monotonic() - self._tested_at.get(cursor.leader, -inf) >= RECHECK_S:
                 self._tested_at[cursor.leader] = time.monotonic()
                 self._reasons[cursor.leader] = await _test(pool, cursor.leader)
             cursor._denial_reason = self._reasons.get(cursor.leader)
-            if cursor._denials and cursor._denial_reason is not None:
+            if cursor.denials and cursor._denial_reason is not None:
                 cursor.trouble = cursor._denial_reason
 
 

@@ -102,7 +102,7 @@ class PartitionCursor:
     """Whether the tail has started without this partition, because its leader did not respond."""
     _is_start_late: bool = False
     """Whether its silence lasted longer than its distance explains."""
-    _denials: int = 0
+    denials: int = 0
     """The number of consecutive failures in which the leader denied that it leads."""
     _denial_reason: str | None = None
     """The reason for those denials, if a test has found one."""
@@ -200,8 +200,8 @@ class PartitionCursor:
         """Record a failure and delay the next attempt with exponential backoff of up to two seconds."""
         self.mark_waiting(now)
         is_denial = _code in (ErrorCode.NOT_LEADER_OR_FOLLOWER, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
-        self._denials, self._denial_reason = (
-            (self._denials + 1, self._denial_reason) if is_denial else (0, None)
+        self.denials, self._denial_reason = (
+            (self.denials + 1, self._denial_reason) if is_denial else (0, None)
         )
         self.trouble = self._denial_reason or why
         self.failures += 1
@@ -217,7 +217,7 @@ class PartitionCursor:
         """Clear the error, the backoff and the silence timer after a successful response."""
         self.trouble = self.silent_since = None
         self._is_overdue = self._is_start_late = False
-        self.failures = self._denials = 0
+        self.failures = self.denials = 0
         self._denial_reason = None
         self.not_before = 0.0
 

@@ -94,7 +94,7 @@ def test_failure_of_new_connections_alone_blames_no_broker(cluster: Proxied, cau
             with pytest.raises(ConnectError):
                 await pool.open(2, timeout_s=1)
         await idle()
-        assert cluster.poll_state._probe_failures.keys() == {2}
+        assert cluster.poll_state.probe_failures.keys() == {2}
 
     cluster.watch(scenario)
     assert all(is_shown_up(state, 2) for state in cluster.states)

@@ -24,7 +24,7 @@ async def test_broker_named_in_metadata_is_the_controller_only_if_kraft_has_not_
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     (polled, _), reducer = state(Mode.ZOOKEEPER), SnapshotReducer()
-    polled.sink, polled._is_migration_enabled = reducer.apply, True
+    polled.sink, polled.is_migration_enabled = reducer.apply, True
     monkeypatch.setattr(controller, "fetch_metadata", AsyncMock(return_value=b"unchanged"))
     monkeypatch.setattr(controller, "MetadataDecoder", Mock())
     decoded = SimpleNamespace(header=SimpleNamespace(controller_id=2))
@@ -71,7 +71,7 @@ async def test_lost_zookeeper_hides_the_controller_without_advice_to_pass_it_aga
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     (polled, _), reducer = state(Mode.ZOOKEEPER), SnapshotReducer()
-    polled.sink, polled._is_migration_enabled = reducer.apply, True
+    polled.sink, polled.is_migration_enabled = reducer.apply, True
     polled.target = replace(polled.target, zookeeper="127.0.0.1:1")
     monkeypatch.setattr(controller.ControllerPoller, "_poll_metadata", AsyncMock())
     reducer.apply([

@@ -269,6 +269,6 @@ async def test_refusing_broker_is_left_for_the_next_controller_to_fence_during_a
     monkeypatch.setattr(module, "api_versions", versions)
     shared, _ = state()
     shared.has_no_quorum, shared.has_majority = True, has_majority
-    shared._leader_seen_at = time.monotonic() - leaderless_s
+    shared.leader_seen_at = time.monotonic() - leaderless_s
     await BrokersPoller(shared, lambda were_known: None).poll()
     assert shared.up == up

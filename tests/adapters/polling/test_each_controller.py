@@ -302,7 +302,7 @@ async def test_controllers_are_probed_when_the_quorum_leader_has_not_heard_from_
     poller.learn(
         replace(quorum_response(), quorum=replace(quorum_response().quorum, voters=(first, unheard, third)))
     )
-    assert poller.is_troubled
+    assert poller.is_quorum_unhealthy
     await poller.poll()
     assert len(controllers.queried) == 3
 

@@ -133,7 +133,7 @@ async def test_repeated_poll_is_not_over_until_its_immediate_retry_is() -> None:
     poller = SlowPoller(state()[0], NoResponseError("timed out"), None)
     running = asyncio.create_task(run(poller))
     async with asyncio.timeout(PATIENCE_S):
-        await poller._poll_again()
+        await poller.poll_again()
 
     assert poller.rounds == 2
     await running

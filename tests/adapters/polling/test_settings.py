@@ -77,14 +77,14 @@ async def test_configs_of_on_screen_and_under_replicated_topics_are_requested_fi
     names = [f"t{i:05}" for i in range((MAX_IN_FLIGHT + 1) * BATCH)]
     shared.watched = frozenset(names[-1:])
     poller.on_names(names, [], names[-3:])
-    assert not poller.all_asked.is_set()
+    assert not poller.all_requested.is_set()
     await poller.poll()
     assert broker.requests[0][0] == names[-1]
     assert set(names[-3:]) == set(broker.requests[0][:3])
     assert [len(request) for request in broker.requests] == [BATCH] * MAX_IN_FLIGHT
-    assert not poller.all_asked.is_set()
+    assert not poller.all_requested.is_set()
     await poller.poll()
-    assert poller.all_asked.is_set()
+    assert poller.all_requested.is_set()
     assert sorted(chain.from_iterable(broker.requests)) == names
     assert broker.keys == {TOPIC_NAMES}
 
@@ -142,9 +142,9 @@ async def test_cli_reads_the_configs_of_all_topics_if_a_broker_is_older_than_kaf
     await poller.poll()
     poller.on_releases([])  # No broker has responded yet, which must not start a read of every topic.
     poller.on_releases(["4.4"])
-    assert poller.all_asked.is_set()
+    assert poller.all_requested.is_set()
     poller.on_releases(["4.4", "3.6"])
-    assert not poller.all_asked.is_set()
+    assert not poller.all_requested.is_set()
     await poller.poll()
     poller.on_names(["new"], [], ["short"])
     await poller.poll()
@@ -227,7 +227,7 @@ async def test_a_failed_config_request_is_retried(broker: Broker) -> None:
     with pytest.raises(NoResponseError):
         await poller.poll()
     poller.on_failure(NoResponseError("silent"))
-    assert poller.all_asked.is_set()
+    assert poller.all_requested.is_set()
     broker.error = None
     await poller.poll()
     assert broker.requests == [["a"]]
