@@ -15,7 +15,7 @@ def is_still_lagging(kind: str, detail: GroupDetail | None, limits: ProblemLimit
     if detail is None or kind not in LAG_KINDS or has_finished_run(detail):
         return False
     # An allowance never lowers the threshold.
-    allowed_s = max(FAR_BEHIND_S, limits._allowance_s(detail.name))
+    allowed_s = max(FAR_BEHIND_S, limits.allowance_s(detail.name))
     consumed = list(consumed_partitions(detail))
     if detail.activity.restarted:
         return True  # A restart is no recovery until the new members commit.

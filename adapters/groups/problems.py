@@ -120,7 +120,7 @@ class GroupProblems:
             entry = before.get(name)
             if entry is None or entry.found.detail is not detail:
                 self.judged += 1
-                must_run = self.limits._must_run(name)
+                must_run = self.limits.must_run(name)
                 found = assess_group(detail, entry and entry.found, view.watched_s, must_run=must_run)
                 if _awaits_commit_log(detail, view):
                     found = _without_new_stall(found, entry and entry.found)

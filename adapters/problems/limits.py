@@ -68,12 +68,12 @@ class ProblemLimits:
             return False
         lag_s = now - problem.since
         # The time lag can be shorter: its topics may have been idle, or it may trail at a constant distance.
-        return min(lag_s, problem.effect.behind_s or lag_s) < self._allowance_s(name)
+        return min(lag_s, problem.effect.behind_s or lag_s) < self.allowance_s(name)
 
-    def _must_run(self, group: str) -> bool:
+    def must_run(self, group: str) -> bool:
         return any(fnmatchcase(group, pattern) for pattern in self.always_running)
 
-    def _allowance_s(self, group: str) -> float:
+    def allowance_s(self, group: str) -> float:
         """Return the group's lag allowance, or 0 if it has none."""
         return next((seconds for pattern, seconds in self.groups if fnmatchcase(group, pattern)), 0.0)
 
