@@ -175,7 +175,7 @@ class LiveCluster(Generic[Maker]):
             snapshot,
             self.pictures.take_groups,
             CommitPatternReader(self.pool, snapshot),
-            is_topic_idle=lambda topic: poll.state.may_rest and poll.rates._is_topic_idle(topic),
+            is_topic_idle=lambda topic: poll.state.may_rest and poll.rates.is_topic_idle(topic),
         )
 
     @cached_property

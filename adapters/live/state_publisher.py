@@ -185,7 +185,7 @@ class StatePublisher(SnapshotPublisher):
         before, self._rates = self._rates, view
         for listener in self._listeners:
             listener.rates(view)
-        if not (self._uses_worker_thread and self.state.rates is before and view._is_only_later(before)):
+        if not (self._uses_worker_thread and self.state.rates is before and view.is_only_later(before)):
             self._schedule_update()
 
     def take_groups(self, view: GroupsSnapshot) -> None:

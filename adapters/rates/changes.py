@@ -61,7 +61,7 @@ class ChangeFinder:
         for name in nsmallest(MAX_CHANGES, self._waiting, key=self._waiting.__getitem__):
             if self._waiting.pop(name, None) is not None and (current := rates.per_s(name)) is not None:
                 self._known[name] = find_change(
-                    rates._periods(name, 2 * SHOWN_S), current, self._known.get(name)
+                    rates.periods(name, 2 * SHOWN_S), current, self._known.get(name)
                 )
             yield
         self.changes = _worth_showing(self._known, rates.at)

@@ -76,7 +76,7 @@ class ExactRates:
         """Keep a broker's rates until its next reading is overdue."""
         self._intervals_s[broker] = next_in_s
 
-    def _forget(self, brokers: Iterable[int]) -> None:
+    def forget(self, brokers: Iterable[int]) -> None:
         """Discard the readings of brokers that have gone missing, so that their last rates do not outlive them."""
         for broker in brokers:
             self._before.pop(broker, None)

@@ -16,7 +16,7 @@ from typing import Any, Final
 
 from ktui._adapters.rates.exact import MAX_IDLE_RATIO, BrokerCounters
 from ktui._adapters.rates.request_counters import (
-    _CONTROL_PLANE,
+    CONTROL_PLANE,
     JOLOKIA_READS,
     RequestCounters,
     Sample,
@@ -133,7 +133,7 @@ def _collect_sample(name: str, labels: Mapping[str, str], value: float, builder:
     normalised = _NOT_ALPHANUMERIC.sub("", name.lower())
     full_name = normalised + _NOT_ALPHANUMERIC.sub("", labels.get("name", "").lower())
     if _IDLE in full_name:
-        if _CONTROL_PLANE not in full_name:
+        if CONTROL_PLANE not in full_name:
             builder.put_idle(full_name, normalised, value)
         return
     if "brokertopicmetrics" not in normalised or any(other in full_name for other in _IGNORED_METRICS):

@@ -41,7 +41,7 @@ JOLOKIA_READS: Final = {
 _LINE_MARKERS: Final = ("roduce", "hrottle", "dle", "ollection")
 _NOT_ALPHANUMERIC: Final = re.compile(r"[^a-z0-9]")
 _PHASES: Final = {f"{phase.replace('_', '')}timems": phase for phase in Phase}
-_CONTROL_PLANE: Final = "controlplane"
+CONTROL_PLANE: Final = "controlplane"
 """The prefix of the threads behind `control.plane.listener.name`, which serve only the controller."""
 _STATISTIC_LABELS: Final = frozenset({"quantile", "percentile", "aggregate", "attribute"})
 _CONCURRENT_COLLECTORS: Final = ("Cycles", "ConcurrentMarkSweep")
@@ -94,7 +94,7 @@ def parse_request_counters(samples: Iterable[Sample]) -> RequestCounters:
         if "requestmetrics" in name:
             if timer := _find_timer(counters, full_name, labels.get("request")):
                 _set_statistic(timer, name, labels, value)
-        elif "networkprocessoravgidle" in full_name and _CONTROL_PLANE not in full_name:
+        elif "networkprocessoravgidle" in full_name and CONTROL_PLANE not in full_name:
             counters.network_idle = min(value, 1.0)
         elif name.endswith(("gccollectionsecondssum", "garbagecollectorcollectiontime")):
             collector = labels.get("gc") or labels.get("name", "")

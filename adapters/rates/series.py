@@ -61,7 +61,7 @@ class KeyedSeries(Generic[K]):
         return self._slots.keys()
 
     @property
-    def _shows_traffic(self) -> bool:
+    def shows_traffic(self) -> bool:
         return any(map(unpack_rate, self._shown))
 
     def slot(self, key: K) -> int:

@@ -199,7 +199,7 @@ class SmoothedRate:
         self._window, self._usual_until = 0, None
 
     @classmethod
-    def _of(cls, rates: Sequence[float]) -> float:
+    def of(cls, rates: Sequence[float]) -> float:
         """Return the smoothed rate after up to a minute of one-second samples."""
         if (
             not any(rates) or _is_steady(rates) or _pauses_regularly(rates)

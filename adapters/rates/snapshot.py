@@ -112,12 +112,12 @@ class RatesSnapshot:
         return view
 
     @cached_property
-    def _of_applications(self) -> RatesSnapshot | None:
+    def of_applications(self) -> RatesSnapshot | None:
         """Return a view with lower bounds whose totals leave out internal topics, or None if it was not recorded."""
         totals = self.application_totals
         return replace(self, totals=totals).with_lower_bounds if totals.slots else None
 
-    def _with_changes(self, changes: Mapping[str, TrafficChange]) -> RatesSnapshot:
+    def with_changes(self, changes: Mapping[str, TrafficChange]) -> RatesSnapshot:
         newest = sorted(changes.items(), key=lambda item: -item[1].at)
         began, stopped = (
             tuple(ActivityChange(name, each.at, each.before) for name, each in newest if each.kind == kind)
@@ -125,7 +125,7 @@ class RatesSnapshot:
         )
         return replace(self, changes=changes, began=began, stopped=stopped)
 
-    def _periods(self, key: RateKey, span_s: float, past_key: RateKey | None = None) -> list[Period]:
+    def periods(self, key: RateKey, span_s: float, past_key: RateKey | None = None) -> list[Period]:
         """Return the fully measured parts of the last `span_s` seconds: the trusted past, then the live samples."""
         past = self.past.periods.get(past_key or key, ()) if self.past else ()
         periods = [each for each in past if self.at - span_s < each.end <= self.at + WINDOW_S]
@@ -212,15 +212,15 @@ class RatesSnapshot:
 
     def is_like(self, other: RatesSnapshot) -> bool:
         """Return whether this snapshot differs from `other` only in time, with no traffic in any sparkline or chart."""
-        return self._is_like_within(other, COMPARED_FRAMES) and not (
+        return self.is_like_within(other, COMPARED_FRAMES) and not (
             self._has_recent_traffic or other._has_recent_traffic
         )
 
-    def _is_only_later(self, before: RatesSnapshot) -> bool:
+    def is_only_later(self, before: RatesSnapshot) -> bool:
         """Return whether there has been no traffic since an earlier snapshot, and nothing else has changed."""
-        return self._is_like_within(before, 1) and not any(self.totals.shown)
+        return self.is_like_within(before, 1) and not any(self.totals.shown)
 
-    def _is_like_within(self, other: RatesSnapshot, frames: int) -> bool:
+    def is_like_within(self, other: RatesSnapshot, frames: int) -> bool:
         """Return whether the current rates are the same in both, and no topic has traffic in its last `frames`."""
         return (
             self.quiet is other.quiet
@@ -307,7 +307,7 @@ class RatesSnapshot:
         if not frames or frames[-1].value(index) is None:
             return None
         rates = [rate for frame in frames if index < len(frame.values) and (rate := frame.values[index]) >= 0]
-        return SmoothedRate._of(rates)
+        return SmoothedRate.of(rates)
 
     def _exact_bytes_in(self, key: str | int | ClusterKey) -> float | None:
         """Return the incoming byte rate according to broker metrics, or None if they are missing or incomplete."""

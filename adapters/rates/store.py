@@ -104,10 +104,10 @@ class RateStore:
                 yield
 
     @property
-    def _shows_traffic(self) -> bool:
+    def shows_traffic(self) -> bool:
         """Return whether any smoothed rate has yet to fall to zero."""
         return any(
-            each._shows_traffic for each in (self.totals.slots, self._application_totals.slots, self.topics)
+            each.shows_traffic for each in (self.totals.slots, self._application_totals.slots, self.topics)
         )
 
     def repeat(self, at: float, clock: float) -> Steps[None]:
@@ -267,4 +267,4 @@ class RateStore:
             pins_left_out=self.partitions.left_out,
             unmeasured=self.totals.unmeasured,
             application_totals=self._application_totals.slots.snapshot(),
-        )._with_changes(self._finder.changes)
+        ).with_changes(self._finder.changes)

@@ -150,7 +150,7 @@ class _FullCells:
         cell_s = span / width
         first = rates.at // cell_s - width + 1
         if (entry := (key, past_key, width, span, first, rates.past)) not in self._cells:
-            periods = rates._periods(key, span, past_key)
+            periods = rates.periods(key, span, past_key)
             self._cells[entry] = _full_cells(rates, key, periods, first * cell_s, cell_s, width - 1)
         return self._cells[entry]
 

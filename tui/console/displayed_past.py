@@ -69,7 +69,7 @@ def _until_live(past: PastTraffic, live: RatesSnapshot) -> PastTraffic:
         return past
     periods = dict(past.periods)
     for key, own in past.periods.items():
-        for first in live._periods(key, 2 * SHOWN_S)[:1]:
+        for first in live.periods(key, 2 * SHOWN_S)[:1]:
             earlier = (each for each in own if each.start < first.start)
             periods[key] = [each._replace(end=min(each.end, first.start)) for each in earlier] or own
     return replace(past, periods=periods)
@@ -79,5 +79,5 @@ def _live_rate(live: RatesSnapshot, key: RateKey) -> float | None:
     """Return the live rate that continues a series of the past."""
     name, part = key if isinstance(key, tuple) else (key, CLUSTER)
     if name == APPLICATIONS:
-        return (live._of_applications or live).per_s(part)
+        return (live.of_applications or live).per_s(part)
     return live.with_lower_bounds.per_s(key)

@@ -221,12 +221,12 @@ class PastTrafficSource:
     def _affordable_lookups(self, reserve: float) -> int:
         from ktui._adapters.rates.past.history import AUTOMATIC_LOOKUPS
 
-        return AUTOMATIC_LOOKUPS if self._history is None else self._history._affordable_lookups(reserve)
+        return AUTOMATIC_LOOKUPS if self._history is None else self._history.affordable_lookups(reserve)
 
     def _has_problem(self, broker: Broker) -> bool:
         if broker.state is not BrokerState.UP or broker.silent_since is not None:
             return True
-        return self._is_slow(broker.id) or (self._history is not None and self._history._is_slow(broker.id))
+        return self._is_slow(broker.id) or (self._history is not None and self._history.is_slow(broker.id))
 
     def _is_slow(self, broker: int) -> bool:
         """Return the latest verdict on a broker. The first one usually arrives after the backfill has started."""

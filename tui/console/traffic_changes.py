@@ -33,7 +33,7 @@ class DisplayedChanges:
         self._check(rates, own, is_new=past is not None and past is not self._past)
         self._past = past
         live = {name: change for name, change in rates.changes.items() if name not in own}
-        return rates._with_changes({**live, **self._finder.changes})
+        return rates.with_changes({**live, **self._finder.changes})
 
     @property
     def changes(self) -> Changes:
@@ -49,7 +49,7 @@ class DisplayedChanges:
         if has_jumped:
             self._finder = ChangeFinder()
         self._check(rates, rates.topics.slots, is_new=has_jumped)
-        shown = rates._with_changes(self._finder.changes)
+        shown = rates.with_changes(self._finder.changes)
         # A recorded stop or start may be a brief pause or a single record, so it is listed but not marked.
         began, stopped = _per_topic(*rates.began, *shown.began), _per_topic(*rates.stopped, *shown.stopped)
         return replace(shown, began=began, stopped=stopped)

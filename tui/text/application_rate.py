@@ -24,7 +24,7 @@ class ProduceRates(NamedTuple):
 def split_produce_rate(rates: RatesSnapshot) -> ProduceRates:
     """Split the cluster's current message rate into application traffic and internal traffic."""
     internal = sum(rates.with_lower_bounds.per_s(name) or 0.0 for name in KAFKA_TOPICS)
-    applications = rates._of_applications
+    applications = rates.of_applications
     total = (applications or rates.with_lower_bounds).per_s(CLUSTER)
     if total is None:
         return ProduceRates(None, internal)
@@ -37,8 +37,8 @@ def split_produce_rate(rates: RatesSnapshot) -> ProduceRates:
 
 def application_history(rates: RatesSnapshot, span_s: float) -> tuple[RatePoint, ...]:
     """Return the cluster's message rate history over `span_s` seconds, excluding internal topics."""
-    if rates._of_applications is not None:
-        return rates._of_applications.history(CLUSTER, span_s)
+    if rates.of_applications is not None:
+        return rates.of_applications.history(CLUSTER, span_s)
     internal: dict[float, float] = {}
     for name in KAFKA_TOPICS:
         for timestamp, value in rates.with_lower_bounds.history(name, span_s):

@@ -85,14 +85,14 @@ class TrafficHistory:
         self._topic_ids: dict[str, bytes | None] = {}
         self._lock = asyncio.Lock()
 
-    def _affordable_lookups(self, reserve: float = 0.0) -> int:
+    def affordable_lookups(self, reserve: float = 0.0) -> int:
         """Return how many automatic lookups are left, without a share of the budgets that is held in reserve."""
         brokers = tuple(self._brokers.values())
         # A query's partitions are spread over the brokers, so the first to run out of time limits it.
-        in_time = (len(brokers) * broker._affordable_lookups(reserve) for broker in brokers)
+        in_time = (len(brokers) * broker.affordable_lookups(reserve) for broker in brokers)
         return max(0, int(min([self._automatic_left - reserve * AUTOMATIC_LOOKUPS, *in_time])))
 
-    def _is_slow(self, broker: int) -> bool:
+    def is_slow(self, broker: int) -> bool:
         """Return whether an automatic query would skip a broker because of earlier responses."""
         return broker in self._brokers and self._brokers[broker].is_slow
 

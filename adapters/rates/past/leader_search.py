@@ -103,7 +103,7 @@ class LeaderSearch:
                     free = [key for key in wanted if lookup.is_settled(key, at_ms)]
                     cost = len(wanted) - len(free)
                     is_spent |= self.lookups + cost > (1 - _RESERVED_SHARE) * self._allowance
-                    wanted = free if is_spent or self._broker._automatic_left_s <= 0 else wanted
+                    wanted = free if is_spent or self._broker.automatic_left_s <= 0 else wanted
                 for key, result in (await lookup.find(wanted, at_ms)).items():
                     self._store(key, at_ms, result)
                 for key in keys:
@@ -216,8 +216,8 @@ class LeaderSearch:
                 raise NoResponseError("skipped because it responds slowly")
             size = len(keys) if is_free else self._broker.batch_size
             if self._allowance is not None and not is_free:
-                await self._broker._wait_for_own_work()
-                affordable = int(self._broker._automatic_left_s / self._broker._lookup_s)
+                await self._broker.wait_for_own_work()
+                affordable = int(self._broker.automatic_left_s / self._broker.lookup_s)
                 size = min(size, self._allowance - self.lookups, affordable)
             if size <= 0:
                 search.errors.update(dict.fromkeys(keys, _AllowanceSpentError()))
@@ -226,7 +226,7 @@ class LeaderSearch:
             self.lookups += 0 if is_free else len(batch)
             found, errors = await self._broker.search(batch, at)
             if self._allowance is not None and not is_free:
-                self._broker._charge(len(batch))
+                self._broker.charge(len(batch))
             # Never sent.
             self.lookups -= sum(isinstance(error, NotSupportedError) for error in errors.values())
             search.errors.update(errors)

@@ -46,9 +46,9 @@ class PacedBroker:
         self.id = broker
         self.batch_size = _FIRST_BATCH
         """The number of partitions that the next search by timestamp may have."""
-        self._lookup_s = 1e-6
+        self.lookup_s = 1e-6
         """The response time per partition of the last search by timestamp, without the network's share."""
-        self._automatic_left_s = _AUTOMATIC_BUDGET_S
+        self.automatic_left_s = _AUTOMATIC_BUDGET_S
         self._automatic_lookups = 0
         self._may_be_busy, self._waits_left = True, 40
         self._pool = pool
@@ -66,15 +66,15 @@ class PacedBroker:
             or self._is_diagnosed_slow(self.id)
         )
 
-    def _charge(self, lookups: int) -> None:
+    def charge(self, lookups: int) -> None:
         """Take the time of the last search, which had this many automatic lookups, from the budget."""
-        self._automatic_left_s -= self._lookup_s * lookups
+        self.automatic_left_s -= self.lookup_s * lookups
         self._automatic_lookups += lookups
 
-    def _affordable_lookups(self, reserve: float) -> float:
+    def affordable_lookups(self, reserve: float) -> float:
         """Return how many automatic lookups of the mean cost so far fit into the budget, less a reserved share."""
-        spent_s = _AUTOMATIC_BUDGET_S - self._automatic_left_s
-        left_s = self._automatic_left_s - reserve * _AUTOMATIC_BUDGET_S
+        spent_s = _AUTOMATIC_BUDGET_S - self.automatic_left_s
+        left_s = self.automatic_left_s - reserve * _AUTOMATIC_BUDGET_S
         return self._automatic_lookups * left_s / spent_s if spent_s else inf
 
     async def search(self, partitions: Sequence[TopicPartition], at: Timestamps) -> OffsetSearch:
@@ -91,7 +91,7 @@ class PacedBroker:
             raise result
         return result
 
-    async def _wait_for_own_work(self) -> None:
+    async def wait_for_own_work(self) -> None:
         """Wait while this process is busy, as at startup. It would read responses late, which wastes the budget."""
         while self._may_be_busy and self._waits_left:
             cpu_s, self._waits_left = time.process_time(), self._waits_left - 1
@@ -118,7 +118,7 @@ class PacedBroker:
             self._slow_until = time.monotonic() + _SLOW_FOR_S
         if not isinstance(at, OffsetSpec):
             self._adapt(busy_s := elapsed_s - (self._pool.round_trip_s(self.id) or 0.0))
-            self._lookup_s = max(1e-6, busy_s / max(1, len(partitions)))
+            self.lookup_s = max(1e-6, busy_s / max(1, len(partitions)))
         return search
 
     def _adapt(self, busy_s: float) -> None:

@@ -111,7 +111,7 @@ class RatesPoller(Poller):
         track = self.hot.tracks.get(topic)
         return None if track is None else track.last_end_offsets()
 
-    def _is_topic_idle(self, topic: str) -> bool:
+    def is_topic_idle(self, topic: str) -> bool:
         """Return whether a topic is sampled and has had no traffic for a while."""
         track = self.hot.tracks.get(topic)
         return track is not None and is_idle(track, time.monotonic())
@@ -292,7 +292,7 @@ class RatesPoller(Poller):
             broker.id: is_complete and self._is_responding(broker.id, broker.state)
             for broker in snapshot.brokers
         }
-        self.store.exact._forget(
+        self.store.exact.forget(
             broker.id for broker in snapshot.brokers if broker.state is BrokerState.MISSING
         )
         if self._can_repeat_frame(began, brokers):
@@ -329,7 +329,7 @@ class RatesPoller(Poller):
         self._responding, self._idle_ticks = brokers, self._idle_ticks + 1 if is_still else 0
         if self._idle_ticks <= SETTLED_TICKS:
             return False
-        return self._repeated_ticks > 0 or not self.store._shows_traffic
+        return self._repeated_ticks > 0 or not self.store.shows_traffic
 
     def _catch_up_trackers(self, clock: float) -> None:
         """Bring the trackers up to date with the ticks that were skipped while there was no traffic."""

@@ -207,17 +207,17 @@ class StatefulRegistry:
         sees_all = self.release.deletes_for_good and query.get("deleted") == "true"
         return [version for version in self.versions if sees_all or not version.is_deleted]
 
-    def _of(self, name: str, query: dict[str, str]) -> list[Version]:
+    def of(self, name: str, query: dict[str, str]) -> list[Version]:
         found = [version for version in self._seen(query) if version.subject == name]
         if not found:
             raise ErrorResponse(404, 40401, f"Subject '{name}' not found.")
         return found
 
     def _numbers(self, name: str, query: dict[str, str]) -> list[int]:
-        return [version.number for version in self._of(name, query)]
+        return [version.number for version in self.of(name, query)]
 
     def _one(self, name: str, number: str, query: dict[str, str]) -> Version:
-        found = self._of(name, query)
+        found = self.of(name, query)
         if number == "latest":
             return found[-1]
         for version in found:
@@ -239,7 +239,7 @@ class StatefulRegistry:
     def _same(self, name: str, sent: dict[str, Any]) -> Version:
         if self.release.looks_up_without_metadata:
             sent = {part: value for part, value in sent.items() if part != "metadata"}
-        for version in self._of(name, {}):
+        for version in self.of(name, {}):
             if version.schema == sent:
                 return version
         raise ErrorResponse(404, 40403, "Schema not found")
@@ -266,7 +266,7 @@ class StatefulRegistry:
 
     def _delete(self, name: str, number: int | None, query: dict[str, str]) -> list[int]:
         for_good = self.release.deletes_for_good and query.get("permanent") == "true"
-        found = [v for v in self._of(name, {"deleted": "true"}) if number in (None, v.number)]
+        found = [v for v in self.of(name, {"deleted": "true"}) if number in (None, v.number)]
         if not found:
             raise ErrorResponse(404, 40402, f"Version {number} not found.")
         if self.release.tells_places and any(self._users(name, version.number) for version in found):

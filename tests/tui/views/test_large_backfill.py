@@ -115,13 +115,13 @@ def test_lists_leave_enough_of_the_brokers_time_for_a_page(monkeypatch: pytest.M
     history, unread = TrafficHistory(logs), list(SNAPSHOT.topics)
 
     async def read_list() -> None:
-        while topics := next_topics(unread, live(True).per_s, history._affordable_lookups(0.1)):
+        while topics := next_topics(unread, live(True).per_s, history.affordable_lookups(0.1)):
             await history.read(topics_query(topics, NOW_MS))
             del unread[: len(topics)]
 
     run_virtual(read_list(), monkeypatch)
     assert 0.4 <= max(logs.busy_s.values()) <= 0.45
-    assert next_topics(unread, live(True).per_s, history._affordable_lookups()) == unread[:1]
+    assert next_topics(unread, live(True).per_s, history.affordable_lookups()) == unread[:1]
 
 
 async def test_cluster_with_few_active_partitions_in_each_topic_is_read_whole() -> None:
@@ -161,7 +161,7 @@ async def test_lost_request_pauses_the_backfill_and_its_topics_are_retried_once(
 
 async def test_overview_reads_the_changed_topics_that_it_lists() -> None:
     async with opened(logs := brokers(), first_screen="overview", size=(160, 45)) as ui:
-        changed = live(True)._with_changes({NAMES[-1]: TrafficChange("drop", NOW - 2, 400, 41)})
+        changed = live(True).with_changes({NAMES[-1]: TrafficChange("drop", NOW - 2, 400, 41)})
         await ui.move(replace(changed, revision=changed.revision + 1), 1)
         await ui.until(lambda: " drop" in ui.text)
         await rest(ui)

@@ -107,7 +107,7 @@ async def test_topic_whose_first_rate_arrives_late_takes_its_place_at_once() -> 
 
 
 async def test_topic_list_can_be_limited_to_topics_whose_traffic_recently_stopped_or_started() -> None:
-    view = busy()._with_changes(
+    view = busy().with_changes(
         {
             "invoices": TrafficChange("stop", NOW - 5, 402, 0),
             "orders": TrafficChange("new", NOW - 9, 0, 3_900),

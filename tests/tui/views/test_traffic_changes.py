@@ -44,7 +44,7 @@ STOP = TrafficChange("stop", NOW - 420, 12, 0)
 
 def marked(changes: dict[str, TrafficChange], seconds: int = 20) -> RatesSnapshot:
     *_, rates = watch({name: [b] * seconds for name, (_, b) in LEVELS.items()}, NOW - seconds)
-    return rates._with_changes(changes)
+    return rates.with_changes(changes)
 
 
 async def test_late_small_stop_comes_before_many_large_starts() -> None:
@@ -73,7 +73,7 @@ async def test_mark_beside_long_names_keeps_the_whole_sparkline_and_the_size() -
     surged, _ = names = [f"prod.{name}.logistics.fleet.vehicle-positions.v2" for name in ("scans", "orders")]
     *_, rates = watch(dict.fromkeys(names, [20] * 120), NOW - 120)
     async with console(kraft([topic(name, 1) for name in names]), size=(80, 24)) as ui:
-        await ui.move(rates._with_changes({surged: TrafficChange("surge", NOW - 660, 5, 20)}), 0)
+        await ui.move(rates.with_changes({surged: TrafficChange("surge", NOW - 660, 5, 20)}), 0)
         await ui.press("3")
         await ui.until(lambda: re.search("scans.* surged 11m", ui.text) and "SIZE" in ui.text)
         first, second = (ui.line_with(name) for name in ("scans", "orders"))

@@ -122,7 +122,7 @@ def _shows_controller(facts: OverviewFacts, broker: Broker) -> bool:
 
 def _internal_note(facts: OverviewFacts, width: int) -> Line:
     """Explain why the brokers in an older recording add up to more than the cluster."""
-    if facts.rates._of_applications is not None or not split_produce_rate(facts.rates).internal:
+    if facts.rates.of_applications is not None or not split_produce_rate(facts.rates).internal:
         return ()
     return (TextRun("msg/s includes internal topics".rjust(width), Tone.MUTED),)
 

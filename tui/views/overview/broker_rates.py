@@ -11,23 +11,23 @@ from ktui._widgets.charts.sparklines import Values
 
 def cluster_sparkline(rates: RatesSnapshot, width: int) -> str:
     """Draw the messages per second that applications send to the cluster. Older recordings have only its total."""
-    return draw(rates._of_applications or rates.with_lower_bounds, CLUSTER, width, None, APPLICATIONS)
+    return draw(rates.of_applications or rates.with_lower_bounds, CLUSTER, width, None, APPLICATIONS)
 
 
 def broker_rate(rates: RatesSnapshot, broker: int) -> float | None:
     """Return the messages per second that applications send to a broker. Older recordings have only its total."""
-    return (rates._of_applications or rates.with_lower_bounds).per_s(broker)
+    return (rates.of_applications or rates.with_lower_bounds).per_s(broker)
 
 
 def broker_samples(rates: RatesSnapshot, broker: int, count: int) -> Values:
     """Return the cells of the sparkline beside `broker_rate`."""
-    if rates._of_applications is None:
+    if rates.of_applications is None:
         return rate_cells(rates, broker, count)
-    return rate_cells(rates._of_applications, broker, count, (APPLICATIONS, broker))
+    return rate_cells(rates.of_applications, broker, count, (APPLICATIONS, broker))
 
 
 def broker_sparkline(rates: RatesSnapshot, broker: int, width: int, top: float | None) -> str:
     """Draw the `broker_samples` on their own scale, or up to a shared `top`."""
-    if rates._of_applications is None:
+    if rates.of_applications is None:
         return draw(rates, broker, width, top)
-    return draw(rates._of_applications, broker, width, top, (APPLICATIONS, broker))
+    return draw(rates.of_applications, broker, width, top, (APPLICATIONS, broker))

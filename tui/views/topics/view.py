@@ -204,7 +204,7 @@ class TopicsView(DetailedTableView):
         has_scrolled = (
             bool(rates.topics.slots or rates.shows_past) and rates.at // cell_s != before.at // cell_s
         )
-        return not has_scrolled and rates._is_like_within(before, 1)
+        return not has_scrolled and rates.is_like_within(before, 1)
 
     def _update_preview_topic(self) -> bool:
         """Point the record preview at the selected topic, and return whether the preview is shown.

@@ -50,7 +50,7 @@ async def test_healthy_cluster_shows_at_least_eight_topics(count: int, has_stop:
     brokers = tuple(broker(node) for node in range(1, count + 1))
     topics = [topic(name, 1, brokers=(1,)) for name in NAMES]
     async with console(kraft(topics, brokers=brokers)) as ui:
-        await ui.move(traffic(a=0)._with_changes({"topic-a": STOP}) if has_stop else traffic())
+        await ui.move(traffic(a=0).with_changes({"topic-a": STOP}) if has_stop else traffic())
         assert listed_topics(ui)[:8] == NAMES[:8]
         assert "◆" in ui.text
 
@@ -60,7 +60,7 @@ async def test_lagging_group_the_controller_and_a_stop_are_each_named_once() -> 
     details = {GROUP: replace(late, manned_at=late.read_at), "calm": detail("calm", part(0, 9, 9))}
     async with console(combined()) as ui:
         ui.feed.publish(groups=view(listed(GROUP), listed("calm"), details=details))
-        await ui.move(traffic(a=0)._with_changes({"topic-a": STOP}))
+        await ui.move(traffic(a=0).with_changes({"topic-a": STOP}))
         await ui.until(lambda: "press W" in ui.text)
         assert [below_header(ui).count(fact) for fact in ("route", GROUP, "controller", "topic-a")] == [1] * 4
         start = ui.lines.index(ui.line_with("Changed"))
@@ -82,7 +82,7 @@ async def test_a_mark_moves_no_column_and_nearly_equal_rates_keep_their_rows(siz
     async with console(combined(), size=size) as ui:
         await ui.move(traffic(b=1_000, c=990))
         column = ui.line_with("topic-b").rindex(" ▅")
-        await ui.move(traffic(2, a=0, b=990, c=1_000)._with_changes({"topic-a": STOP}))
+        await ui.move(traffic(2, a=0, b=990, c=1_000).with_changes({"topic-a": STOP}))
         assert "stopped" in ui.line_with("topic-a")
         assert ui.line_with("topic-b").rindex(" ▅") == column
         assert ui.text.index("topic-b") < ui.text.index("topic-c")
@@ -100,7 +100,7 @@ async def test_outage_comes_first_and_traffic_changes_do_not_displace_its_events
     scripted.wait(20)
     async with console(without_broker_2(kraft(TOPICS))) as ui:
         ui.feed.publish(timeline=scripted.reducer.timeline.view)
-        await ui.move(traffic()._with_changes(dict.fromkeys(NAMES, STOP._replace(kind="drop", after=5))))
+        await ui.move(traffic().with_changes(dict.fromkeys(NAMES, STOP._replace(kind="drop", after=5))))
         facts = "Broker 2 down", "at min ISR", "Next:", "controller 101", "Changed", "latest", "broker 2 down"
         places = [below_header(ui).index(fact) for fact in facts]
         assert places == sorted(places)
@@ -172,7 +172,7 @@ async def test_election_is_advised_once_the_broker_is_in_sync_even_beside_a_prob
 async def test_heading_says_if_a_busy_topic_is_listed_as_changed_instead(per_s: float, heading: str) -> None:
     change = STOP._replace(kind="surge", after=per_s) if per_s else STOP
     async with console(combined()) as ui:
-        await ui.move(traffic(a=per_s)._with_changes({"topic-a": change}))
+        await ui.move(traffic(a=per_s).with_changes({"topic-a": change}))
         assert "topic-b" in ui.lines[ui.lines.index(ui.line_with(heading)) + 1]
 
 
@@ -210,6 +210,6 @@ async def test_exact_time_of_a_stop_is_shown_once_where_it_fits(
 ) -> None:
     async with console(kraft([topic(name, 1), *TOPICS]), size=size) as ui:
         stop = STOP._replace(may_be_earlier=not is_exact)
-        await ui.move(rates({name: (0.0,) * 20, "topic-b": (9.0,) * 20})._with_changes({name: stop}))
+        await ui.move(rates({name: (0.0,) * 20, "topic-b": (9.0,) * 20}).with_changes({name: stop}))
         clock, mark = ui.app.state.times.clock(STOP.at), ui.line_with("was 20")
         assert (ui.text.count(clock), mark.count(clock), "7m ago" in mark) == (count, count, True)
