@@ -111,7 +111,7 @@ def encode_chapter_state(
     program: str,
     memory: ReducerCheckpoint,
     rates: RatesSnapshot,
-    pulse: SourceHealth,
+    health: SourceHealth,
     shown: DerivedStateWriter,
 ) -> bytes:
     """Encode the full cluster state as the payload of a STATE frame."""
@@ -123,7 +123,7 @@ def encode_chapter_state(
         "events": events,
         "memory": to_plain(replace(memory, events=())),
         "rates": None if rates is EMPTY_RATES else encode_rates(rates, blobs),
-        "pulse": to_plain(pulse),
+        "pulse": to_plain(health),
         "shown": shown.encode_full(blobs),
     }
     return pack_payload(document, blobs)
@@ -137,10 +137,10 @@ def decode_chapter_state(at: float, payload: bytes) -> ChapterState:
         known_events = tuple(event for event in events if event is not None)
         memory = replace(from_plain(document["memory"], ReducerCheckpoint), events=known_events)
         rates = RatesState() if document["rates"] is None else decode_rates(document["rates"], blobs)
-        pulse = from_plain(document["pulse"], SourceHealth)
+        health = from_plain(document["pulse"], SourceHealth)
         shown = DerivedState()
         shown.apply_delta(document.get("shown", {}), blobs)
-        return ChapterState(at, str(document["name"]), str(document["program"]), memory, rates, pulse, shown)
+        return ChapterState(at, str(document["name"]), str(document["program"]), memory, rates, health, shown)
     except (TypeError, KeyError, AttributeError) as error:
         raise ProtocolError(f"cannot read the recorded cluster state: {error}") from error
 
@@ -167,7 +167,7 @@ class StepsWriter:
         """Append a delta that a `DerivedStateWriter` encoded into this writer's blobs."""
         self.steps.append([at, "shown", written])
 
-    def add_pulse(self, at: float, pulse: SourceHealth) -> None:
+    def add_source_health(self, at: float, pulse: SourceHealth) -> None:
         """Append a step with the connection health."""
         self.steps.append([at, "pulse", to_plain(pulse)])
 

@@ -88,17 +88,17 @@ class SegmentSpan:
     """The append time of the last batch below each requested end offset."""
 
 
-def find_files(folder: Path) -> MetadataFiles:
-    """List the segments and checkpoints in `folder`, or in its `__cluster_metadata-0` subdirectory.
+def find_files(directory: Path) -> MetadataFiles:
+    """List the segments and checkpoints in `directory`, or in its `__cluster_metadata-0` subdirectory.
 
     Raises ConfigError if the directory is unreadable or contains no metadata log.
     """
-    subdirectory = folder / METADATA_DIR_NAME
-    log_dir = subdirectory if subdirectory.is_dir() else folder
+    subdirectory = directory / METADATA_DIR_NAME
+    log_dir = subdirectory if subdirectory.is_dir() else directory
     try:
         paths = sorted(path for path in log_dir.iterdir() if path.is_file())
     except OSError as error:
-        raise ConfigError(f"{folder}: {error.strerror or error}") from error
+        raise ConfigError(f"{directory}: {error.strerror or error}") from error
     found = ((path, _SEGMENT.fullmatch(path.name)) for path in paths)
     segments = tuple(Segment(path, int(match[1])) for path, match in found if match)
     found = ((path, _CHECKPOINT.fullmatch(path.name)) for path in paths)
@@ -106,7 +106,7 @@ def find_files(folder: Path) -> MetadataFiles:
         Checkpoint(path, int(match[1]), int(match[2])) for path, match in found if match and int(match[1])
     )
     if not segments and not checkpoints:
-        raise ConfigError(f"{folder} contains no metadata log: no segment or checkpoint was found")
+        raise ConfigError(f"{directory} contains no metadata log: no segment or checkpoint was found")
     return MetadataFiles(log_dir, segments, checkpoints, _read_cluster_id(log_dir.parent / "meta.properties"))
 
 

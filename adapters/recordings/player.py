@@ -65,7 +65,7 @@ class Player:
         """Start at the beginning of the tape. Raises AdapterError if nothing can be played."""
         self.tape = tape
         self.reducer = TimelineReducer()
-        self.pulse = SourceHealth()
+        self.source_health = SourceHealth()
         self._health_at = tape.begins_at
         self.at = tape.begins_at
         """The current playback time."""
@@ -116,7 +116,7 @@ class Player:
 
         The value keeps growing during gaps in the recording.
         """
-        recorded_s = self.pulse.silent_s
+        recorded_s = self.source_health.silent_s
         return None if recorded_s is None else recorded_s + max(0.0, self.at - self._health_at)
 
     def timeline(self) -> TimelineSnapshot:
@@ -289,7 +289,7 @@ class Player:
             case DerivedStep():
                 self._apply_derived(step)
             case HealthStep(pulse=pulse):
-                self.pulse, self._health_at = pulse, step.at
+                self.source_health, self._health_at = pulse, step.at
             case DataLossStep(sentence=sentence):
                 self._loss_reason = sentence
         self._flush_timeline()
@@ -338,7 +338,7 @@ class Player:
     def _load_side_state(self, opening: ChapterState) -> None:
         """Load the rates, connection health, groups, connectors and problems from a chapter's state."""
         self._rates, self._rates_snapshot = opening.rates, None
-        self.pulse, self._health_at = opening.pulse, opening.at
+        self.source_health, self._health_at = opening.pulse, opening.at
         self.shown = opening.shown
         self._report_connectors(opening.at)
 

@@ -132,7 +132,7 @@ class Recorder:
         now = self._clock()
         try:
             if not self._needs_chapter:
-                self._pending.add_pulse(now, pulse)
+                self._pending.add_source_health(now, pulse)
                 self._write_frame(now)
             if self._is_chapter_due(now):
                 self._begin_chapter(now, pulse)

@@ -53,7 +53,7 @@ class ReplayFeed:
         self._commands: queue.SimpleQueue[Callable[[], None] | None] = queue.SimpleQueue()
         self._thread: threading.Thread | None = None
         self.screen = ScreenPriority()
-        self._on_state: StateCallback = lambda picture: None
+        self._on_state: StateCallback = lambda state: None
         self._notify: Callable[[str], None] = lambda message: None
         self._published_state = ClusterState()
         self._problems = ProblemDetector()
@@ -111,11 +111,11 @@ class ReplayFeed:
 
     def last_error(self) -> str | None:
         """Return the connection error that was recorded at the playback time, if any."""
-        return self._player.pulse.error
+        return self._player.source_health.error
 
     def period_s(self) -> float:
         """Return the polling interval that was recorded at the playback time."""
-        return self._player.pulse.period_s
+        return self._player.source_health.period_s
 
     def look_at_groups(self, wanted: GroupInterest) -> None:
         """Select the topic whose consumer groups are looked up. All recorded group data is already loaded."""

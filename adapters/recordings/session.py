@@ -106,10 +106,10 @@ class RecordingSession:
 
     def _choose_groups(self) -> None:
         """Update the set of groups that are polled in detail, unless the caller selects them."""
-        picture = self._cluster.pictures.state
-        if not self._chooses_groups or picture.groups is self._groups:
+        state = self._cluster.pictures.state
+        if not self._chooses_groups or state.groups is self._groups:
             return
-        self._groups, wanted = picture.groups, select_groups(picture.groups, picture.problems)
+        self._groups, wanted = state.groups, select_groups(state.groups, state.problems)
         if wanted != self._wanted:
             self._wanted = wanted
             self._cluster.groups.set_interest(wanted)

@@ -35,4 +35,4 @@ class DemoRecords:
         """Return the facts about a recorded group, with the keys of the sample records that it has not read."""
         from ktui._adapters.recordings.samples.lag_facts import recorded_facts
 
-        return recorded_facts(group, snapshot, now, self._brokers._key_at)
+        return recorded_facts(group, snapshot, now, self._brokers.key_at)

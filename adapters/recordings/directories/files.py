@@ -26,10 +26,10 @@ def recording_file_name(at: int) -> str:
     return f"{datetime.fromtimestamp(at, UTC):{_TIMESTAMP_FORMAT}}.ktui"
 
 
-def list_recordings(folder: Path) -> list[TimestampedFile]:
+def list_recordings(directory: Path) -> list[TimestampedFile]:
     """List the recordings in a directory, oldest first. Raises OSError if it cannot be read."""
     found = []
-    for path in folder.iterdir():
+    for path in directory.iterdir():
         if _NAME_PATTERN.fullmatch(path.name) and not path.is_dir():
             with suppress(ValueError):  # not a real date
                 found.append(TimestampedFile(int(datetime.fromisoformat(path.stem).timestamp()), path))

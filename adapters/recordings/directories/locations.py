@@ -35,7 +35,7 @@ def _pointer_path(name: str) -> Path:
     return default_state_directory() / "recorded" / _as_file_name(name)
 
 
-def register_directory(name: str, folder: Path) -> None:
+def register_directory(name: str, directory: Path) -> None:
     """Save the location of a cluster's recordings, so that the same user's consoles can find them.
 
     Errors are ignored, because a service without a state directory must still be able to record.
@@ -44,7 +44,7 @@ def register_directory(name: str, folder: Path) -> None:
     with suppress(OSError):
         pointer.parent.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
         pointer.parent.mkdir(exist_ok=True)
-        pointer.write_bytes(os.fsencode(folder.absolute()))
+        pointer.write_bytes(os.fsencode(directory.absolute()))
 
 
 def locate_recordings(name: str, parent: Path | None = None) -> Path | None:

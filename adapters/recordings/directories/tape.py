@@ -27,7 +27,7 @@ class DirectoryTape:
     """
 
     def __init__(self, folder: Path) -> None:
-        self._folder = folder
+        self._directory = folder
         self._open_recordings: dict[Path, Recording] = {}
         self._corruption: dict[Path, str] = {}
         try:
@@ -52,7 +52,7 @@ class DirectoryTape:
                 return recording
             del self._paths[-1], self._start_times[-1]
         reason = next(iter(self._corruption.values()), None)
-        raise ConfigError(reason or f"{self._folder} contains no recording")
+        raise ConfigError(reason or f"{self._directory} contains no recording")
 
     @property
     def name(self) -> str:
@@ -146,28 +146,30 @@ def _read_start_time(path: Path, named_at: float) -> float | None:
     return named_at if header is None else header.at
 
 
-def open_directory_tape(folder: Path) -> DirectoryTape:
-    """Open the recordings in `folder`, or in its only subdirectory that has any.
+def open_directory_tape(directory: Path) -> DirectoryTape:
+    """Open the recordings in `directory`, or in its only subdirectory that has any.
 
     Raises ConfigError if there are no recordings, or if several clusters are recorded there.
     """
     try:
-        subdirectories = [] if list_recordings(folder) else sorted(filter(_has_recordings, folder.iterdir()))
-        is_empty = not subdirectories and not list_recordings(folder)
+        subdirectories = (
+            [] if list_recordings(directory) else sorted(filter(_has_recordings, directory.iterdir()))
+        )
+        is_empty = not subdirectories and not list_recordings(directory)
     except OSError as error:
-        raise ConfigError(f"{folder}: {error.strerror or error}") from error
+        raise ConfigError(f"{directory}: {error.strerror or error}") from error
     if is_empty:
-        command = unbroken(f"ktui replay --metadata-log {shlex.quote(str(folder))}")
+        command = unbroken(f"ktui replay --metadata-log {shlex.quote(str(directory))}")
         raise ConfigError(
-            f"{folder} is a directory with no recording; to replay a metadata log, run {command}"
+            f"{directory} is a directory with no recording; to replay a metadata log, run {command}"
         )
     if len(subdirectories) > 1:
         names = ", ".join(path.name for path in subdirectories)
         command = unbroken(f"ktui replay {shlex.quote(str(subdirectories[0]))}")
         raise ConfigError(
-            f"{folder} contains recordings of several clusters ({names}); choose one, for example with {command}"
+            f"{directory} contains recordings of several clusters ({names}); choose one, for example with {command}"
         )
-    return DirectoryTape(subdirectories[0] if subdirectories else folder)
+    return DirectoryTape(subdirectories[0] if subdirectories else directory)
 
 
 def _has_recordings(path: Path) -> bool:

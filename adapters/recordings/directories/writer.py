@@ -183,15 +183,15 @@ class RecordingDirectory:
             self._unlock()
 
 
-def _lock_directory(folder: Path) -> int:
+def _lock_directory(directory: Path) -> int:
     """Create and lock a directory, and return its descriptor. Raises BlockingIOError if another recorder holds
     the lock.
     """
-    folder.parent.mkdir(mode=_DIRECTORY_MODE, parents=True, exist_ok=True)
-    folder.mkdir(mode=_DIRECTORY_MODE, exist_ok=True)
-    if not os.access(folder, os.W_OK | os.X_OK):
+    directory.parent.mkdir(mode=_DIRECTORY_MODE, parents=True, exist_ok=True)
+    directory.mkdir(mode=_DIRECTORY_MODE, exist_ok=True)
+    if not os.access(directory, os.W_OK | os.X_OK):
         raise PermissionError(errno.EACCES, "the directory is not writable")
-    lock = os.open(folder, os.O_RDONLY | os.O_DIRECTORY)
+    lock = os.open(directory, os.O_RDONLY | os.O_DIRECTORY)
     try:
         lock_now(lock)
     except OSError:

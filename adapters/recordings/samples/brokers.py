@@ -104,7 +104,7 @@ class SampleBrokers:
         batch, aborted = log.batch(offset, end, max_bytes), _array(())
         return struct.pack(">ihqq", partition, 0, end, end) + aborted + _int32(len(batch)) + batch
 
-    def _key_at(self, partition: TopicPartition, at: float) -> bytes | None:
+    def key_at(self, partition: TopicPartition, at: float) -> bytes | None:
         """Return the key of a partition's first record at or after a time, or None if there is no such record."""
         name, index = partition
         if (topic := self._snapshot().topics.get(name)) is None:

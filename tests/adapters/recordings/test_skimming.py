@@ -37,7 +37,7 @@ def player_state(player: Player) -> dict[str, Any]:
         **snapshot_content(player.snapshot),
         "stories": event_groups,
         "rates": player.rates().at,
-        "pulse": player.pulse,
+        "pulse": player.source_health,
     }
 
 

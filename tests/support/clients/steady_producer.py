@@ -45,8 +45,8 @@ class SteadyProducers:
     """
 
     def __init__(self, servers: str, seconds: float, rates: Mapping[str, float], acks: str = "all") -> None:
-        self._folder = tempfile.TemporaryDirectory()
-        self._notes = Path(self._folder.name) / "notes"
+        self._directory = tempfile.TemporaryDirectory()
+        self._notes = Path(self._directory.name) / "notes"
         self._command = [sys.executable, __file__, str(self._notes), servers, str(seconds), acks]
         self._command += [f"{topic}={rate}" for topic, rate in rates.items()]
         self.acknowledged: dict[str, Acknowledged] = {topic: Acknowledged() for topic in rates}
@@ -69,7 +69,7 @@ class SteadyProducers:
             clock, topic, count = line.split(" ")
             self.acknowledged[topic].clocks.append(float(clock))
             self.acknowledged[topic].counts.append(int(count))
-        self._folder.cleanup()
+        self._directory.cleanup()
 
 
 class _Topic:

@@ -65,13 +65,15 @@ class BigCluster:
         self._replication_factor = replication_factor
         self._ids = range(FIRST_SIMULATED_ID, FIRST_SIMULATED_ID + simulated_broker_count)
         self._say = say
-        self._folder = Path(tempfile.mkdtemp(prefix="ktui-big-"))
+        self._directory = Path(tempfile.mkdtemp(prefix="ktui-big-"))
         self._running: list[ProcessIdentity] = []
         self._guard: GuardianPipe | None = None
         self.made_up: SimulatedBrokers | None = None
         properties = {**PROPERTIES, "broker.session.timeout.ms": str(round(1000 * session_timeout_s))}
-        spec = SandboxSpec(SandboxMode.KRAFT, self._folder, brokers=1, controllers=1, properties=properties)
-        self._state = new_state(spec, claim_ports(self._folder, ports_needed(spec)))
+        spec = SandboxSpec(
+            SandboxMode.KRAFT, self._directory, brokers=1, controllers=1, properties=properties
+        )
+        self._state = new_state(spec, claim_ports(self._directory, ports_needed(spec)))
 
     @property
     def bootstrap_servers(self) -> str:
@@ -108,11 +110,11 @@ class BigCluster:
         start = time.monotonic()
         runtime = Runtime(find_java(), SandboxMode.KRAFT, class_path(RELEASES[SandboxMode.KRAFT], self._say))
         self._state = replace(self._state, owner=processes.identify(os.getpid()))
-        save_state(self._folder, self._state)
+        save_state(self._directory, self._state)
         if self._state.owner is not None:
-            self._guard = GuardianPipe(self._folder, self._state.owner)
-        write_configs(self._folder, self._state)
-        format_storage(runtime, self._folder, self._state)
+            self._guard = GuardianPipe(self._directory, self._state.owner)
+        write_configs(self._directory, self._state)
+        format_storage(runtime, self._directory, self._state)
         self._start(runtime, self._controller, lambda: is_listening(self._controller.port))
         self._say(f"controller serves after {time.monotonic() - start:.1f} s")
         port = self._advertised_port()
@@ -130,7 +132,7 @@ class BigCluster:
             processes.kill(process)
         if self._guard is not None:
             self._guard.close()
-        shutil.rmtree(self._folder, ignore_errors=True)
+        shutil.rmtree(self._directory, ignore_errors=True)
 
     def create_topic(self, name: str, partitions: int) -> None:
         """Create a topic directly on the controller, because Metadata names simulated brokers as the controller."""
@@ -172,11 +174,13 @@ class BigCluster:
                 return
 
     def _start(self, runtime: Runtime, node: Node, is_serving: Callable[[], bool]) -> None:
-        log = log_file(self._folder, node)
-        for folder in (log.parent, node_temp_dir(self._folder, node)):
+        log = log_file(self._directory, node)
+        for folder in (log.parent, node_temp_dir(self._directory, node)):
             folder.mkdir(parents=True, exist_ok=True)
         heap = f"-Xmx{BASE_HEAP_MB + self.partitions * HEAP_KB_A_PARTITION // 1024}m"
-        command = [re.sub(r"^-Xmx\d+m$", heap, word) for word in server_command(runtime, self._folder, node)]
+        command = [
+            re.sub(r"^-Xmx\d+m$", heap, word) for word in server_command(runtime, self._directory, node)
+        ]
         command = [*LOW_PRIORITY, *command]
         process = processes.spawn(command, log, server_environment())
         self._running.append(process)

@@ -41,11 +41,11 @@ class BigZooKeeper:
     def __init__(self, topics: int, partitions: int) -> None:
         self.topics = topics
         self.partitions = partitions
-        self._folder = Path(tempfile.mkdtemp(prefix="ktui-zk-"))
+        self._directory = Path(tempfile.mkdtemp(prefix="ktui-zk-"))
         self._process: ProcessIdentity | None = None
         self._guard: GuardianPipe | None = None
-        spec = SandboxSpec(SandboxMode.ZOOKEEPER, self._folder, brokers=1, controllers=1)
-        self._state = new_state(spec, claim_ports(self._folder, ports_needed(spec)))
+        spec = SandboxSpec(SandboxMode.ZOOKEEPER, self._directory, brokers=1, controllers=1)
+        self._state = new_state(spec, claim_ports(self._directory, ports_needed(spec)))
 
     @property
     def total(self) -> int:
@@ -126,16 +126,16 @@ class BigZooKeeper:
             find_java(), SandboxMode.ZOOKEEPER, class_path(RELEASES[SandboxMode.ZOOKEEPER], lambda _: None)
         )
         self._state = replace(self._state, owner=processes.identify(os.getpid()))
-        save_state(self._folder, self._state)
+        save_state(self._directory, self._state)
         if self._state.owner is not None:
-            self._guard = GuardianPipe(self._folder, self._state.owner)
-        write_configs(self._folder, self._state)
-        format_storage(runtime, self._folder, self._state)
-        log = log_file(self._folder, self._node)
-        for folder in (log.parent, node_temp_dir(self._folder, self._node)):
+            self._guard = GuardianPipe(self._directory, self._state.owner)
+        write_configs(self._directory, self._state)
+        format_storage(runtime, self._directory, self._state)
+        log = log_file(self._directory, self._node)
+        for folder in (log.parent, node_temp_dir(self._directory, self._node)):
             folder.mkdir(parents=True, exist_ok=True)
         heap = f"-Xmx{BASE_HEAP_MB + self.total * HEAP_KB_A_PARTITION // 1024}m"
-        words = server_command(runtime, self._folder, self._node)
+        words = server_command(runtime, self._directory, self._node)
         command = [re.sub(r"^-Xmx\d+m$", heap, word) for word in words]
         self._process = processes.spawn(command, log, server_environment())
         until = time.monotonic() + START_TIMEOUT_S
@@ -149,4 +149,4 @@ class BigZooKeeper:
             processes.kill(self._process)
         if self._guard is not None:
             self._guard.close()
-        shutil.rmtree(self._folder, ignore_errors=True)
+        shutil.rmtree(self._directory, ignore_errors=True)

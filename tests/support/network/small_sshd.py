@@ -15,7 +15,7 @@ import asyncssh
 
 class Gate(asyncssh.SSHServer):
     def __init__(self, folder: Path, names: list[str]) -> None:
-        self._folder = folder
+        self._directory = folder
         self._names = names
 
     def connection_made(self, conn: asyncssh.SSHServerConnection) -> None:
@@ -23,8 +23,8 @@ class Gate(asyncssh.SSHServer):
 
     def begin_auth(self, username: str) -> bool:
         """Reload the authorized keys for each authentication, as OpenSSH does."""
-        if (self._folder / "user.pub").stat().st_size:
-            self._connection.set_authorized_keys(str(self._folder / "user.pub"))
+        if (self._directory / "user.pub").stat().st_size:
+            self._connection.set_authorized_keys(str(self._directory / "user.pub"))
         return True
 
     def public_key_auth_supported(self) -> bool:

@@ -97,7 +97,7 @@ class Sshd:
 
     def __init__(self, folder: Path, network: RemoteNetwork | None = None) -> None:
         """The server runs in `network`, and resolves its host names."""
-        self._folder = folder
+        self._directory = folder
         self._network = network
         with socket.create_server(("127.0.0.1", 0)) as free:
             self._port = free.getsockname()[1]
@@ -128,7 +128,7 @@ class Sshd:
 
     def start(self) -> None:
         """Start the server and wait until it listens."""
-        log = self._folder / "log"
+        log = self._directory / "log"
         log.write_text("")
         self._process = self._openssh(log) if _program() else self._small(log)
         if self._network is not None and _program():
@@ -141,10 +141,10 @@ class Sshd:
 
     def _openssh(self, log: Path) -> psutil.Popen:
         Path("/run/sshd").mkdir(exist_ok=True)  # it does not start without this
-        command = [str(_program()), "-f", f"{self._folder}/sshd_config", "-E", str(log)]
+        command = [str(_program()), "-f", f"{self._directory}/sshd_config", "-E", str(log)]
         if self._network is not None:
             return self._network.expose_port(self._port, "ssh", *command, "-i")
-        own_names = ["unshare", "--mount", "sh", "-c", _OWN_NAMES, "sh", f"{self._folder}/hosts"]
+        own_names = ["unshare", "--mount", "sh", "-c", _OWN_NAMES, "sh", f"{self._directory}/hosts"]
         return psutil.Popen([*own_names, *command, "-D"])
 
     def _small(self, log: Path) -> psutil.Popen:
@@ -155,18 +155,18 @@ class Sshd:
         ):
             number = listening.fileno()
             return psutil.Popen(
-                [*inside, sys.executable, f"{_SMALL}.py", str(number), str(self._folder), *NAMES],
+                [*inside, sys.executable, f"{_SMALL}.py", str(number), str(self._directory), *NAMES],
                 env={**os.environ, "PYTHONPATH": str(_packages())}, pass_fds=[number], stderr=output,
             )  # fmt: skip
 
     def lock_key(self, password: str) -> None:
         """Protect the user's key with a passphrase."""
-        words = ["ssh-keygen", "-qp", "-P", "", "-N", password, "-f", str(self._folder / "user")]
+        words = ["ssh-keygen", "-qp", "-P", "", "-N", password, "-f", str(self._directory / "user")]
         subprocess.run(words, check=True, stdout=subprocess.DEVNULL)
 
     def askpass_program(self, password: str) -> str:
         """Return an askpass program that prints this password."""
-        program = self._folder / "askpass"
+        program = self._directory / "askpass"
         program.write_text(f"#!/bin/sh\necho '{password}'\n")
         program.chmod(0o700)
         return str(program)
