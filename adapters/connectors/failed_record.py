@@ -142,12 +142,12 @@ async def _find_unreadable_record(
         for record in records:
             location = PartitionOffset(record.topic, record.partition, record.offset)
             if record.value and is_unreadable(record.value):
-                stream._require_intact(record.offset)
+                stream.require_intact(record.offset)
                 return location
             if by_key is None and record.key and is_unreadable(record.key):
                 by_key = location
         scanned += max(1, len(records))
-    stream._require_intact()
+    stream.require_intact()
     return by_key
 
 

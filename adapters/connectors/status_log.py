@@ -151,7 +151,7 @@ class _StatusPartitionScanner:
             for record in records:
                 if record.key is not None and record.key in keys:
                     newest[record.key] = (record.timestamp, record.value)
-        stream._require_intact()  # Damage may hide a later status.
+        stream.require_intact()  # Damage may hide a later status.
         return newest if stream.is_done else {}
 
 

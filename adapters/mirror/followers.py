@@ -116,8 +116,8 @@ class LogFollower(Generic[S]):
         unread = range(max(offsets.start, self._offsets.get(index, 0)), offsets.stop)
         stream = RecordStream(reader, index, unread, fetch_bytes=_FETCH_BYTES)
         while not stream.is_done:
-            await stream._drain(self._summary.add)
-            stream._require_intact()
+            await stream.drain(self._summary.add)
+            stream.require_intact()
             self._offsets[index] = stream.position
 
 

@@ -93,11 +93,11 @@ class MixedRecords(Sequence[Record]):
     def __init__(self, origins: Sequence[BatchOrigin], raws: Sequence[RawRecord], size: RecordsSize) -> None:
         """Wrap the raw records. `size` is an estimate for all of them, and no value is longer than `size.longest`."""
         self._origins = origins
-        self._raws = RecordColumns.of(raws)
+        self.raws = RecordColumns.of(raws)
         self._size = size
 
     def __len__(self) -> int:
-        return len(self._raws)
+        return len(self.raws)
 
     @overload
     def __getitem__(self, index: int) -> Record: ...
@@ -107,13 +107,13 @@ class MixedRecords(Sequence[Record]):
 
     def __getitem__(self, index: int | slice) -> Record | MixedRecords:
         if isinstance(index, slice):
-            raws = self._raws[index]
-            memory = self._size.kept * len(raws) // max(1, len(self._raws))
+            raws = self.raws[index]
+            memory = self._size.kept * len(raws) // max(1, len(self.raws))
             return MixedRecords(self._origins[index], raws, RecordsSize(memory, self._size.longest))
-        return _build_record(self._origins[index], self._raws[index])
+        return _build_record(self._origins[index], self.raws[index])
 
     def __iter__(self) -> Iterator[Record]:
-        rows = zip(self._origins, self._raws.rows(), strict=False)
+        rows = zip(self._origins, self.raws.rows(), strict=False)
         for (topic, partition, kind), (offset, at, key, value, headers) in rows:
             # Keywords would slow down a call that is made for every record.
             yield Record(topic, partition, offset, -1 if at is None else at, kind, key, value, headers)
@@ -127,12 +127,12 @@ class MixedRecords(Sequence[Record]):
         return (origin.topic for origin in self._origins)
 
 
-def _count_older(records: Iterable[Record], at_ms: int) -> int:
+def count_older(records: Iterable[Record], at_ms: int) -> int:
     """Return the number of records with a timestamp before `at_ms`, without creating `Record` objects."""
     if isinstance(records, ChainedRecords):
-        return sum(_count_older(part, at_ms) for part in records._parts)
+        return sum(count_older(part, at_ms) for part in records.parts)
     if isinstance(records, MixedRecords):
-        times = records._raws.timestamps
+        times = records.raws.timestamps
     else:
         times = [item.timestamp for item in (records.raws if isinstance(records, LazyRecords) else records)]
     return len([at for at in times if at is not None and 0 <= at < at_ms])
@@ -159,10 +159,10 @@ class ChainedRecords(Sequence[Record]):
     """A read-only concatenation of several short record sequences."""
 
     def __init__(self, parts: Sequence[Sequence[Record]]) -> None:
-        self._parts = tuple(parts)
+        self.parts = tuple(parts)
         self._ends: list[int] = []
         end = 0
-        for part in self._parts:
+        for part in self.parts:
             end += len(part)
             self._ends.append(end)
 
@@ -179,7 +179,7 @@ class ChainedRecords(Sequence[Record]):
         if isinstance(index, slice):
             return list(self)[index]
         part_index = bisect_right(self._ends, index)
-        return self._parts[part_index][index - (self._ends[part_index - 1] if part_index else 0)]
+        return self.parts[part_index][index - (self._ends[part_index - 1] if part_index else 0)]
 
     def __iter__(self) -> Iterator[Record]:
-        return chain.from_iterable(self._parts)
+        return chain.from_iterable(self.parts)

@@ -86,9 +86,9 @@ class RecordWindow:
     @property
     def end(self) -> int:
         """Return the sequence number that the next record will get."""
-        return self.firsts[-1] + len(self.chunks[-1]) if self.chunks else self._next
+        return self.firsts[-1] + len(self.chunks[-1]) if self.chunks else self.next
 
-    _next: int = 0
+    next: int = 0
 
     def __len__(self) -> int:
         return self.end - self.first
@@ -152,7 +152,7 @@ class TailSnapshot:
     """Whether the filter may have missed records because it could not decode their keys or values."""
     doubt: Doubt | None = None
     """The reason why other brokers have not confirmed the topic's leaders and partitions."""
-    _samples: Samples = field(default_factory=dict)
+    samples: Samples = field(default_factory=dict)
     """The evidence with which a decoder reads these records as the filter did."""
 
     @cached_property

@@ -73,7 +73,7 @@ class TailSpec:
     query: RecordQuery = NO_QUERY
     """The question that `records/queries/` answers about the records. A plain tail ignores it."""
     delivery: Delivery = Delivery.BY_TIME
-    _detects_keys: bool = False
+    detects_keys: bool = False
     """Whether the filter detects the format of keys although `formats` prints them as text."""
 
     def beginning_at(self, start: Start) -> TailSpec:

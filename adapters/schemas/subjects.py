@@ -468,10 +468,10 @@ async def call_registry(ask: Callable[[], T]) -> T:
     outcome = await daemon_thread.start(ask, "ask the schema registry")
     if isinstance(outcome, RegistryNotFoundError):
         raise NotInRegistryError(str(outcome))
-    if isinstance(outcome, RegistryResponseLostError) and outcome._status is not None:
+    if isinstance(outcome, RegistryResponseLostError) and outcome.status is not None:
         detail = f" ({outcome.said})" if outcome.said else ""
         raise UnknownOutcomeError(
-            f"The registry returned HTTP {outcome._status} and did not confirm the change{detail}."
+            f"The registry returned HTTP {outcome.status} and did not confirm the change{detail}."
         )
     if isinstance(outcome, RegistryResponseLostError):
         raise ConnectionLostError(str(outcome))

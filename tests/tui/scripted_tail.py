@@ -40,7 +40,7 @@ def record(
 
 
 def window_of(records: Sequence[Record], first: int = 0) -> RecordWindow:
-    return RecordWindow((tuple(records),), (first,)) if records else RecordWindow(_next=first)
+    return RecordWindow((tuple(records),), (first,)) if records else RecordWindow(next=first)
 
 
 class ScriptedTail:

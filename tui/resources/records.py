@@ -28,7 +28,7 @@ class SelectedRecord(Resource):
 
     kind = "record"
     record: Record
-    _samples: Samples = field(default_factory=dict, compare=False, repr=False)
+    samples: Samples = field(default_factory=dict, compare=False, repr=False)
     """The evidence with which the record was decoded for display."""
 
     @property

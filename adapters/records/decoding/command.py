@@ -76,9 +76,9 @@ class DecoderProcess:
 
     def decode(self, data: bytes) -> str | None:
         """Return the JSON for the data or `UNDECODED`, blocking until it arrives. Return None if the command fails."""
-        return self._decode_batch([data])[data]
+        return self.decode_batch([data])[data]
 
-    def _decode_batch(self, batch: Iterable[bytes]) -> dict[bytes, str | None]:
+    def decode_batch(self, batch: Iterable[bytes]) -> dict[bytes, str | None]:
         """Decode like `decode`. If the command fails on a value, only the values before it have output."""
         with self._lock:
             known = {data: self._outputs.get(data) for data in batch}

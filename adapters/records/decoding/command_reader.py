@@ -96,5 +96,5 @@ def _decode_all(requests: Iterable[Request]) -> dict[Request, str | None]:
     return {
         (process, data): output
         for process, batch in batches.items()
-        for data, output in process._decode_batch(batch).items()
+        for data, output in process.decode_batch(batch).items()
     }

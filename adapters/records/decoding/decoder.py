@@ -28,7 +28,7 @@ from ktui._adapters.records.decoding.command_reader import CommandReader
 from ktui._adapters.records.decoding.connect_json import unwrap_envelope
 from ktui._adapters.records.decoding.format_sample import NO_SAMPLE, Samples
 from ktui._adapters.records.decoding.formats import MAX_WHOLE_BYTES, needs_format, read_format, read_scalar
-from ktui._adapters.records.decoding.internal_json import _may_have_internal_records, read_internal_record
+from ktui._adapters.records.decoding.internal_json import may_have_internal_records, read_internal_record
 from ktui._adapters.records.decoding.json_schema import create_json_reader
 from ktui._adapters.records.decoding.plain import decode_prefix, read_as, read_plain
 from ktui._adapters.records.decoding.registry_client import JSON, PROTOBUF, Schema, SubjectSchemaId
@@ -66,23 +66,23 @@ class Decoder:
     ) -> None:
         """Create a decoder. `on_change` is called when a pending schema has loaded or failed to load."""
         self.on_change = on_change
-        self._registry = registry
-        self._masks = masks
+        self.registry = registry
+        self.masks = masks
         self._readers: dict[Schema, tuple[TextForm, SchemaReader] | str] = {}
         self.formats = formats
         self.command_error: DecoderCommandError | None = None
         """The failure of a decoder command during the last `prepare`, if any."""
-        self._commands = CommandReader(commands, has_masks=bool(masks.rules))
+        self.commands = CommandReader(commands, has_masks=bool(masks.rules))
         self.max_bytes = MAX_DECODE_BYTES
-        self._samples: Samples = {} if samples is None else samples
+        self.samples: Samples = {} if samples is None else samples
         """The samples of the read whose records are decoded."""
         self._failures: dict[tuple[str, RecordPart, tuple[bytes, ...]], int] = {}
-        self._is_for_filter = False
+        self.is_for_filter = False
 
-    def _for_filter(self, formats: RecordFormats, commands: CommandReader) -> Decoder:
+    def for_filter(self, formats: RecordFormats, commands: CommandReader) -> Decoder:
         """Return a decoder that raises `EvaluationPendingError` where this one would show a placeholder."""
         decoder = self.for_whole_records()
-        decoder.formats, decoder._commands, decoder._is_for_filter = formats, commands, True
+        decoder.formats, decoder.commands, decoder.is_for_filter = formats, commands, True
         return decoder
 
     def for_whole_records(self) -> Decoder:
@@ -102,29 +102,29 @@ class Decoder:
         if data is None:
             return NULL
         if self.is_masked(topic, part, headers):
-            reading = self._read_masked(data, topic, part, headers)
+            reading = self.read_masked(data, topic, part, headers)
         else:
             reading = self._interpret(data, topic, part, headers, most)
         # Masks apply first, because their paths may include the envelope.
         is_kept = self.formats.of(part) is DataFormat.TEXT or reading.is_by_schema or reading.note
         return reading if is_kept else unwrap_envelope(reading)
 
-    def _read_masked(self, data: bytes, topic: str, part: RecordPart, headers: Headers) -> DecodedText:
+    def read_masked(self, data: bytes, topic: str, part: RecordPart, headers: Headers) -> DecodedText:
         """Decode data to which a mask applies, keeping Connect's envelope."""
         if len(data) > self.max_bytes:
             note = "too large to mask individual fields"
             return DecodedText(MASK, TextForm.TEXT, note, is_masked=True, shows_bytes=False)
-        return self._masks.apply(self._interpret(data, topic, part, headers), topic, part, headers)
+        return self.masks.apply(self._interpret(data, topic, part, headers), topic, part, headers)
 
     def read_part(self, record: Record, part: RecordPart, most: int | None = None) -> DecodedText:
         """Decode and mask the key or value of a record, including records of Kafka's internal topics."""
         internal = None if self.formats.of(part).is_explicit else read_internal_record(record, part)
         if internal is not None:
-            return self._masks.apply(internal, record.topic, part)
+            return self.masks.apply(internal, record.topic, part)
         data = record.key if part is RecordPart.KEY else record.value
         if data and record.cut and part is RecordPart.VALUE and self.has_format(record, part):
             reading = _read_with_note(data, "too large for the list; open the record to decode it", most)
-            return self._masks.apply(reading, record.topic, part, record.headers)
+            return self.masks.apply(reading, record.topic, part, record.headers)
         return self.read(data, record.topic, part, most, record.headers)
 
     def read_header(self, value: bytes | None) -> DecodedText | None:
@@ -141,12 +141,12 @@ class Decoder:
             return True
         return (
             form is DataFormat.AUTO
-            and self._sampled_form(data, record.topic, part, record.headers) is not None
+            and self.sampled_form(data, record.topic, part, record.headers) is not None
         )
 
     def _process(self, topic: str, part: RecordPart) -> DecoderProcess | None:
         """Return the decoder command for a topic's keys or values, unless an explicit format overrides it."""
-        process = self._commands.process_for(topic, part)
+        process = self.commands.process_for(topic, part)
         return None if process is None or self.formats.of(part).is_explicit else process
 
     def _interpret(
@@ -154,11 +154,11 @@ class Decoder:
     ) -> DecodedText:
         """Decode data without masking it, falling back to plain text with a note."""
         try:
-            return self._decode(data, topic, part, headers) or _read_prefix(data, most)
+            return self.decode(data, topic, part, headers) or _read_prefix(data, most)
         except ValueError as error:
             return _read_with_note(data, str(error), most)
 
-    def _decode(self, data: bytes, topic: str, part: RecordPart, headers: Headers) -> DecodedText | None:
+    def decode(self, data: bytes, topic: str, part: RecordPart, headers: Headers) -> DecodedText | None:
         """Decode data for display or for a filter: with its decoder command, or else its schema, or else its format.
 
         Returns None if the data is displayed as it is stored. Raises ValueError if it cannot be decoded.
@@ -166,7 +166,7 @@ class Decoder:
         reading = self._decode_alone(data, topic, part, headers)
         if reading is None or part is not RecordPart.KEY or self.formats.key is not DataFormat.AUTO:
             return reading
-        sample = self._samples.get((topic, part), NO_SAMPLE)
+        sample = self.samples.get((topic, part), NO_SAMPLE)
         return sample.notation.apply(reading, data, sample.is_hash) if sample.notation.is_decided else reading
 
     def _decode_alone(
@@ -180,7 +180,7 @@ class Decoder:
             return self._read_window(data, topic, part, headers) or read_format(
                 data, form, part, self.max_bytes
             )
-        if sampled := self._sampled_form(data, topic, part, headers):
+        if sampled := self.sampled_form(data, topic, part, headers):
             return _read_sampled(data, sampled) if form is DataFormat.AUTO else None
         try:
             reading = self._read_by_schema(data, topic, part, headers)
@@ -202,11 +202,11 @@ class Decoder:
         )
 
     def _read_by_command(self, process: DecoderProcess, data: bytes) -> DecodedText:
-        if reading := self._commands.read(process, data):
+        if reading := self.commands.read(process, data):
             return reading
-        if self._is_for_filter:
-            raise EvaluationPendingError(partial(self._commands.prepare, [(process, data)]))
-        raise ValueError(self._commands.request(process, data, self.on_change))
+        if self.is_for_filter:
+            raise EvaluationPendingError(partial(self.commands.prepare, [(process, data)]))
+        raise ValueError(self.commands.request(process, data, self.on_change))
 
     def _window(self, data: bytes, part: RecordPart) -> Window | None:
         """Return the parts of data that the format allows to be a windowed key, or None."""
@@ -219,7 +219,7 @@ class Decoder:
         """Decode a windowed key that needs the sample or a schema. Return None for other data."""
         if (window := self._window(data, part)) is None:
             return None
-        if sampled := self._sampled_form(window.key, topic, part, headers):
+        if sampled := self.sampled_form(window.key, topic, part, headers):
             is_wanted = self.formats.of(part) is not DataFormat.TEXT or self._reference(
                 data, topic, part, headers
             )
@@ -229,9 +229,9 @@ class Decoder:
                 return window.around(inner)
         return None
 
-    def _sampled_form(self, data: bytes, topic: str, part: RecordPart, headers: Headers) -> TextForm | None:
+    def sampled_form(self, data: bytes, topic: str, part: RecordPart, headers: Headers) -> TextForm | None:
         """Return the form that the topic's sample chooses for ambiguous data, or None."""
-        sample = self._samples.get((topic, part))
+        sample = self.samples.get((topic, part))
         if sample is None or not (sample.prefixed or sample.scalars or sample.hashes):
             return None
         reference = self._reference(data, topic, part, headers)
@@ -248,11 +248,7 @@ class Decoder:
             if (reference := self._reference(data, topic, part, ())) is None:
                 return 0
             found = self._schema(reference)
-            if (
-                isinstance(self._get_reader(found), str)
-                if isinstance(found, Schema)
-                else not found._is_absent
-            ):
+            if isinstance(self._get_reader(found), str) if isinstance(found, Schema) else not found.is_absent:
                 return 0
             try:
                 self._read_by_schema(data, topic, part, ())
@@ -286,7 +282,7 @@ class Decoder:
         if reference is None or isinstance(reference.schema, SchemaFile):
             return None
         # What looks like an ID can be four bytes of a masked number.
-        is_withheld = self._masks.is_for_visitor and self.is_masked(record.topic, part, record.headers)
+        is_withheld = self.masks.is_for_visitor and self.is_masked(record.topic, part, record.headers)
         if is_withheld and self.read_part(record, part).text == MASK:
             return None
         return reference.schema.number if isinstance(reference.schema, SubjectSchemaId) else reference.schema
@@ -296,24 +292,24 @@ class Decoder:
 
         A prefix of such a value is enough to show a preview.
         """
-        if self._registry is not None and self._registry.may_have_schema(topic):
+        if self.registry is not None and self.registry.may_have_schema(topic):
             return False
-        return not _may_have_internal_records(topic) and not self.is_masked(topic, RecordPart.VALUE, headers)
+        return not may_have_internal_records(topic) and not self.is_masked(topic, RecordPart.VALUE, headers)
 
     def shows_stored_json(self, topic: str) -> bool:
         """Return whether JSON values without an envelope are displayed as stored, whatever their headers are."""
         has_rules = (
-            self._masks.rules or self.formats.value.is_explicit or self._process(topic, RecordPart.VALUE)
+            self.masks.rules or self.formats.value.is_explicit or self._process(topic, RecordPart.VALUE)
         )
         return not has_rules and self.is_plain(topic)
 
     def is_masked(self, topic: str, part: RecordPart, headers: Headers = ()) -> bool:
         """Return whether a mask applies, in which case the raw bytes must not be shown."""
-        return bool(self._masks.rules_for(topic, part, headers))
+        return bool(self.masks.rules_for(topic, part, headers))
 
     def masked_headers(self, record: Record) -> Headers:
         """Return the headers of a record with masks applied, for display, copying or export."""
-        return self._masks.mask_headers(record.topic, record.headers)
+        return self.masks.mask_headers(record.topic, record.headers)
 
     def has_schema(
         self, data: bytes, part: RecordPart = RecordPart.VALUE, headers: Headers = (), topic: str = ""
@@ -323,10 +319,10 @@ class Decoder:
 
     async def prepare(self, records: Iterable[Record]) -> None:
         """Wait until every schema that these records use has loaded or failed, and decoder commands have run."""
-        if self._commands.commands:
+        if self.commands.commands:
             records = list(records)
             await self._run_commands(records)
-        if self._registry is None:
+        if self.registry is None:
             return
         schemas: set[SchemaKey] = set()
         witnesses: set[tuple[str, RecordPart, tuple[bytes, ...]]] = set()
@@ -339,20 +335,20 @@ class Decoder:
                     continue
                 inner = data if window is None else window.key
                 reference = self._reference(data, record.topic, part, record.headers)
-                if reference and not self._sampled_form(inner, record.topic, part, record.headers):
+                if reference and not self.sampled_form(inner, record.topic, part, record.headers):
                     schemas.add(reference.schema)
-                    sample = self._samples.get((record.topic, part), NO_SAMPLE)
+                    sample = self.samples.get((record.topic, part), NO_SAMPLE)
                     witnesses.add((record.topic, part, sample.witnesses(inner)))
         references = (
             self._reference(data, topic, part, ()) for topic, part, each in witnesses for data in each
         )
-        await self._registry.ready(schemas | {reference.schema for reference in references if reference})
+        await self.registry.ready(schemas | {reference.schema for reference in references if reference})
 
     async def _run_commands(self, records: Sequence[Record]) -> None:
         """Pass the records to their decoder commands, and keep any failure in `command_error`."""
         self.command_error = None
         try:
-            await self._commands.prepare(
+            await self.commands.prepare(
                 (process, data)
                 for record in records
                 for part, data in (
@@ -368,24 +364,24 @@ class Decoder:
         self, data: bytes, topic: str, part: RecordPart, headers: Headers
     ) -> WriterSchema | None:
         """Return the reference to the data's schema, or None if it has none or no schemas are configured."""
-        if self._registry is None or self.formats.of(part).is_explicit or self._process(topic, part):
+        if self.registry is None or self.formats.of(part).is_explicit or self._process(topic, part):
             return None
         reference = self._reference(data, topic, part, headers)
-        return None if reference is None or self._sampled_form(data, topic, part, headers) else reference
+        return None if reference is None or self.sampled_form(data, topic, part, headers) else reference
 
     def _reference(self, data: bytes, topic: str, part: RecordPart, headers: Headers) -> WriterSchema | None:
         """Return the schema that the data appears to have, whatever the format and the sample say."""
         return (
             None
-            if self._registry is None
-            else resolve_writer_schema(self._registry, data, topic, part, headers)
+            if self.registry is None
+            else resolve_writer_schema(self.registry, data, topic, part, headers)
         )
 
     def _schema(self, reference: WriterSchema) -> Schema | UnavailableSchema:
-        assert self._registry is not None
-        found = self._registry.get(reference.schema, self.on_change)
-        if self._is_for_filter and isinstance(found, UnavailableSchema) and found.again_at is None:
-            raise EvaluationPendingError(partial(self._registry.ready, (reference.schema,)))
+        assert self.registry is not None
+        found = self.registry.get(reference.schema, self.on_change)
+        if self.is_for_filter and isinstance(found, UnavailableSchema) and found.again_at is None:
+            raise EvaluationPendingError(partial(self.registry.ready, (reference.schema,)))
         return found
 
     def _read_by_schema(

@@ -63,7 +63,7 @@ def read_internal_record(record: Record, part: RecordPart) -> DecodedText | None
     return _as_json(fields, kind.name)
 
 
-def _may_have_internal_records(topic: str) -> bool:
+def may_have_internal_records(topic: str) -> bool:
     """Return whether `read_internal_record` applies. An application's topic can have a name like `heartbeats` too."""
     return topic in DECODED_INTERNAL_TOPICS or _binary_mirror_log(topic) is not None
 

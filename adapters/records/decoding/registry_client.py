@@ -93,14 +93,14 @@ class RegistryError(Exception):
 class RegistryResponseLostError(RegistryError):
     """The request was sent but no readable result arrived, so its outcome is unknown."""
 
-    _status: int | None = None
+    status: int | None = None
     """The HTTP status with which the registry or a gateway gave up on a change, if there was a response."""
 
     def __init__(
         self, reason: str, said: str = "", *, is_silent: bool = False, status: int | None = None
     ) -> None:
         super().__init__(reason, said, is_silent=is_silent)
-        self._status = status
+        self.status = status
 
 
 class RegistryRejectedError(RegistryError):

@@ -63,7 +63,7 @@ class UnavailableSchema:
 
     reason: str
     again_at: float | None = None
-    _is_absent: bool = field(default=False, compare=False, repr=False)
+    is_absent: bool = field(default=False, compare=False, repr=False)
     """True if the registry has responded that it has no such schema."""
 
 
@@ -163,7 +163,7 @@ class SchemaRegistry:
         ]
         if len(missed) >= _MAX_MISSES:
             reason = f"the first {_MAX_MISSES} schema IDs found in these records are not in the registry"
-            return UnavailableSchema(reason, missed[0] + _RETRY_INTERVAL_S, _is_absent=True)
+            return UnavailableSchema(reason, missed[0] + _RETRY_INTERVAL_S, is_absent=True)
         pending = [
             key for key in self._waiting if isinstance(key, SubjectSchemaId) and key.subject == wanted.subject
         ]

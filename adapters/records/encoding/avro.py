@@ -90,7 +90,7 @@ class _AvroConverter:
         self._named = named
         self._is_default = is_default
         self._is_strict = is_strict
-        self._wrapper_path: str | None = None
+        self.wrapper_path: str | None = None
         """The path of the innermost union wrapper around the value that is being converted."""
 
     def convert(self, schema: Any, content: object, path: str) -> object:
@@ -99,8 +99,8 @@ class _AvroConverter:
             return self._convert_union(schema, content, path)
         node = schema if isinstance(schema, dict) else self._named.get(schema, {"type": schema})
         converted = self._convert_node(node, underlying_value(content, node), path)
-        if self._wrapper_path is not None and isinstance(content, str) and isinstance(converted, bytes):
-            _require_one_reading(node, content, converted, path, is_nested=path != self._wrapper_path)
+        if self.wrapper_path is not None and isinstance(content, str) and isinstance(converted, bytes):
+            _require_one_reading(node, content, converted, path, is_nested=path != self.wrapper_path)
         return converted
 
     def _convert_node(self, node: Any, content: object, path: str) -> object:
@@ -166,7 +166,7 @@ class _AvroConverter:
                 return name, self.convert(branch, content, path)
             if content.keys() == {name}:
                 inside = copy(self)
-                inside._wrapper_path = path
+                inside.wrapper_path = path
                 try:
                     return name, inside.convert(branch, content[name], path)
                 except _AmbiguousUnionError:
@@ -180,24 +180,24 @@ class _AvroConverter:
         node = schema if isinstance(schema, dict) else self._named.get(schema, {"type": schema})
         return None if "logicalType" in node else str(node["type"])
 
-    def _convert_null(self, node: Any, content: object, path: str) -> object:
+    def convert_null(self, node: Any, content: object, path: str) -> object:
         if content is not None:
             raise type_mismatch("null", path, content)
         return content
 
-    def _convert_boolean(self, node: Any, content: object, path: str) -> object:
+    def convert_boolean(self, node: Any, content: object, path: str) -> object:
         if not isinstance(content, bool):
             raise type_mismatch("boolean", path, content)
         return content
 
-    def _convert_integer(self, node: Any, content: object, path: str) -> object:
+    def convert_integer(self, node: Any, content: object, path: str) -> object:
         """Return the value if it is an integer in the range of the Avro type, or raise `SchemaMismatchError`."""
         bits = _BITS[node["type"]]
         if type(content) is not int or not -(1 << bits) <= content < 1 << bits:
             raise type_mismatch(_describe_type(node), path, content)
         return content
 
-    def _convert_float(self, node: Any, content: object, path: str) -> object:
+    def convert_float(self, node: Any, content: object, path: str) -> object:
         """Convert a number, or a string such as `NaN`, to a float in the range of the Avro type."""
         if content in _NON_FINITE:
             return float(str(content))
@@ -210,18 +210,18 @@ class _AvroConverter:
         except OverflowError:
             raise type_mismatch(_describe_type(node), path, content) from None
 
-    def _convert_string(self, node: Any, content: object, path: str) -> object:
+    def convert_string(self, node: Any, content: object, path: str) -> object:
         if not isinstance(content, str):
             raise type_mismatch("string", path, content)
         return content
 
     def convert_raw_bytes(self, content: object) -> bytes:
         """Convert the value for a schema whose top-level type is `bytes`."""
-        data = self._convert_bytes({"type": "bytes"}, content, "")
+        data = self.convert_bytes({"type": "bytes"}, content, "")
         assert isinstance(data, bytes)
         return data
 
-    def _convert_bytes(self, node: Any, content: object, path: str) -> object:
+    def convert_bytes(self, node: Any, content: object, path: str) -> object:
         """Convert text or a base64 object to bytes, checking the size of a `fixed` type."""
         data = (
             content
@@ -236,25 +236,25 @@ class _AvroConverter:
             )
         return data
 
-    def _convert_enum(self, node: Any, content: object, path: str) -> object:
+    def convert_enum(self, node: Any, content: object, path: str) -> object:
         """Return the value if it is a symbol of the enum, or raise `SchemaMismatchError`."""
         if content not in node["symbols"]:
             raise type_mismatch(f"one of {', '.join(node['symbols'])}", path, content)
         return content
 
-    def _convert_array(self, node: Any, content: object, path: str) -> object:
+    def convert_array(self, node: Any, content: object, path: str) -> object:
         if not isinstance(content, list):
             raise type_mismatch("array", path, content)
         return [self.convert(node["items"], item, f"{path}[{index}]") for index, item in enumerate(content)]
 
-    def _convert_map(self, node: Any, content: object, path: str) -> object:
+    def convert_map(self, node: Any, content: object, path: str) -> object:
         if not isinstance(content, dict):
             raise type_mismatch("map", path, content)
         return {
             name: self.convert(node["values"], item, field_path(path, name)) for name, item in content.items()
         }
 
-    def _convert_record(self, node: Any, content: object, path: str) -> object:
+    def convert_record(self, node: Any, content: object, path: str) -> object:
         """Convert a JSON object to an Avro record, rejecting unknown fields and filling in defaults."""
         if not isinstance(content, dict):
             raise type_mismatch(_describe_type(node), path, content)
@@ -281,20 +281,20 @@ class _AvroConverter:
 
 _Convert = Callable[[_AvroConverter, Any, object, str], object]
 _CONVERTERS: Final[dict[str, _Convert]] = {
-    "null": _AvroConverter._convert_null,
-    "boolean": _AvroConverter._convert_boolean,
-    "int": _AvroConverter._convert_integer,
-    "long": _AvroConverter._convert_integer,
-    "float": _AvroConverter._convert_float,
-    "double": _AvroConverter._convert_float,
-    "string": _AvroConverter._convert_string,
-    "bytes": _AvroConverter._convert_bytes,
-    "fixed": _AvroConverter._convert_bytes,
-    "enum": _AvroConverter._convert_enum,
-    "array": _AvroConverter._convert_array,
-    "map": _AvroConverter._convert_map,
-    "record": _AvroConverter._convert_record,
-    "error": _AvroConverter._convert_record,
+    "null": _AvroConverter.convert_null,
+    "boolean": _AvroConverter.convert_boolean,
+    "int": _AvroConverter.convert_integer,
+    "long": _AvroConverter.convert_integer,
+    "float": _AvroConverter.convert_float,
+    "double": _AvroConverter.convert_float,
+    "string": _AvroConverter.convert_string,
+    "bytes": _AvroConverter.convert_bytes,
+    "fixed": _AvroConverter.convert_bytes,
+    "enum": _AvroConverter.convert_enum,
+    "array": _AvroConverter.convert_array,
+    "map": _AvroConverter.convert_map,
+    "record": _AvroConverter.convert_record,
+    "error": _AvroConverter.convert_record,
 }
 
 

@@ -111,7 +111,7 @@ class KeyMatches:
     """A condition that a regular expression matches in the key, decoded as UTF-8. Results are cached per key."""
 
     pattern: re.Pattern[str]
-    _known: dict[bytes, bool] = field(default_factory=dict, compare=False, repr=False)
+    known: dict[bytes, bool] = field(default_factory=dict, compare=False, repr=False)
 
     @property
     def needles(self) -> tuple[bytes, ...]:
@@ -123,11 +123,11 @@ class KeyMatches:
         key = record.key
         if key is None:
             return False
-        is_match = self._known.get(key)
+        is_match = self.known.get(key)
         if is_match is None:
-            if len(self._known) >= _MAX_CACHED_KEYS:
-                self._known.clear()
-            is_match = self._known[key] = safe_search(self.pattern, _decode_utf8(key))
+            if len(self.known) >= _MAX_CACHED_KEYS:
+                self.known.clear()
+            is_match = self.known[key] = safe_search(self.pattern, _decode_utf8(key))
         return is_match
 
 

@@ -96,7 +96,7 @@ class FilterScanner:
         quoted = self.read_quoted()
         if quoted is not None:
             return Operand(quoted, is_quoted=True)
-        json_text = None if is_pattern else self._read_json()
+        json_text = None if is_pattern else self.read_json()
         if json_text is not None:
             return Operand(json_text, is_quoted=False)
         start = self.position
@@ -110,7 +110,7 @@ class FilterScanner:
             self.fail(f"unexpected {word[0]} after {sign}; quote a value that starts with this character")
         return Operand(word, is_quoted=False)
 
-    def _read_json(self) -> str | None:
+    def read_json(self) -> str | None:
         """Consume a JSON object or array, or a struct, with any window after it. Return its text, or None."""
         if struct := self.take(_STRUCT):
             return struct[0]

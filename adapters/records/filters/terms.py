@@ -122,7 +122,7 @@ def parse_term(words: FilterScanner, now: TimeContext) -> Term:
     """Parse the next term of a filter. Raises ValueError with a user-facing message if it is invalid."""
     if (listed := words.take(_IN_LIST)) is not None:
         return _parse_in_list(listed, now)
-    if words.peek(_STRUCTURED_KEY) is not None and (key := words._read_json()) is not None:
+    if words.peek(_STRUCTURED_KEY) is not None and (key := words.read_json()) is not None:
         return _make_term(c.KeyIs(_encode_utf8(key)), TermEnd.OPERAND)
     if words.take(_KEY_PATH) is not None:
         term = _parse_field_term(words, _parse_path(words, words.text), now)

@@ -84,7 +84,7 @@ class TypedKey:
         original = typed.decode("utf-8", "surrogateescape")
         text = _ESCAPE.sub(_unescape, original)
         self.texts = {original, text}
-        self._has_escapes = text != original
+        self.has_escapes = text != original
         source = text if (parsed := parse_key(original)) is original else original
         if isinstance(parsed, str) and parsed is not original and parsed.startswith('"'):
             source = parsed  # `--fields` quotes text that starts with a quote.
@@ -92,32 +92,32 @@ class TypedKey:
             self.texts.add(_sorted_json(parsed))
         printed = _PRINTED.fullmatch(source)
         assert printed is not None
-        self._type_name, self._body, self._window = printed.groups("")
-        self._value = parse_key(unwrap_envelope(DecodedText(self._body, TextForm.JSON)).text)
+        self._type_name, self.body, self._window = printed.groups("")
+        self.value = parse_key(unwrap_envelope(DecodedText(self.body, TextForm.JSON)).text)
         self.encodings: dict[TextForm, bytes] = {}
         """The key's bytes in each binary form that can represent it."""
         for form in _BINARY_FORMS:
             with suppress(ValueError):
-                self.encodings[form] = key_bytes(self._body, KeyFormat(form))
+                self.encodings[form] = key_bytes(self.body, KeyFormat(form))
         with suppress(ValueError):
-            self.encodings[TextForm.UUID] = UUID(self._body).bytes
-        if self._has_escapes:
+            self.encodings[TextForm.UUID] = UUID(self.body).bytes
+        if self.has_escapes:
             self.encodings[TextForm.HEX] = unescape(typed.removesuffix(self._window.encode()))
-        self._printed_bytes = self._parse_bytes(text)
+        self.printed_bytes = self._parse_bytes(text)
         """The key's bytes, if it was typed in one of the ways in which undecoded keys are printed."""
-        fields = self._value.values() if isinstance(self._value, dict) else (self._value,)
-        self._scalars = [bare(value) for value in fields if not isinstance(value, dict | list)]
+        fields = self.value.values() if isinstance(self.value, dict) else (self.value,)
+        self.scalars = [bare(value) for value in fields if not isinstance(value, dict | list)]
         """Values that every matching key has."""
 
     def _parse_bytes(self, text: str) -> bytes | None:
         with suppress(ValueError):
-            match self._value:
+            match self.value:
                 case {"base64": str(encoded)}:
                     data = b64decode(encoded, validate=True)
-                case str() if text.startswith(("0x", "0X")) and not self._has_escapes:
+                case str() if text.startswith(("0x", "0X")) and not self.has_escapes:
                     data = key_bytes(text, KeyFormat.HEX)
                 case _:
-                    return key_bytes(text) if self._has_escapes else None
+                    return key_bytes(text) if self.has_escapes else None
             return data if data and is_binary_key(data) else None
         return None
 
@@ -143,34 +143,34 @@ class TypedKey:
     def _selects(self, reading: DecodedText) -> bool:
         stored = with_decimals(key_value(reading), reading)
         if isinstance(stored, str):
-            return stored == self._body or (reading.is_json and selects(self._value, stored))
-        return selects(self._value, stored)
+            return stored == self.body or (reading.is_json and selects(self.value, stored))
+        return selects(self.value, stored)
 
-    def _closeness(self, reading: DecodedText) -> Closeness:
+    def closeness(self, reading: DecodedText) -> Closeness:
         """Return how closely a key matches whose bytes are not the typed ones."""
-        is_whole = isinstance(self._value, dict) and selects(key_value(reading), self._value)
+        is_whole = isinstance(self.value, dict) and selects(key_value(reading), self.value)
         return Closeness.SAME_FIELDS if is_whole else Closeness.SAME_VALUE
 
-    def _could_match(self, data: bytes, reading: DecodedText | None) -> bool:
+    def could_match(self, data: bytes, reading: DecodedText | None) -> bool:
         """Return whether this key has the type of a stored key, which is undecoded if `reading` is None."""
-        if self._printed_bytes is not None and is_binary_key(data):
+        if self.printed_bytes is not None and is_binary_key(data):
             return True
         if reading is None:
             return not is_binary_key(data) and (
-                not isinstance(self._value, dict) or data[:1] == self.typed[:1]
+                not isinstance(self.value, dict) or data[:1] == self.typed[:1]
             )
         inner, stored = reading.inner or reading, key_value(reading)
         if inner.is_escaped:
-            return self._has_escapes or self._body.startswith("0x")
+            return self.has_escapes or self.body.startswith("0x")
         if inner.form is TextForm.HEX:
             return len(self.encodings.get(inner.form, b"")) == len(inner.text) // 2 - 1
         if inner.form in (*_BINARY_FORMS, TextForm.UUID):
             return inner.form in self.encodings and (inner is not reading or not self._window)
         if isinstance(stored, str) and inner.form is not TextForm.JSON:
-            return not isinstance(self._value, dict) or stored.startswith("{")
-        if inner.form is TextForm.KAFKA and isinstance(stored, dict) and isinstance(self._value, str):
-            return len(self._body.split()) >= len(stored)
-        return self._type_name in ("", inner.short_type) and has_type_of(self._value, stored)
+            return not isinstance(self.value, dict) or stored.startswith("{")
+        if inner.form is TextForm.KAFKA and isinstance(stored, dict) and isinstance(self.value, str):
+            return len(self.body.split()) >= len(stored)
+        return self._type_name in ("", inner.short_type) and has_type_of(self.value, stored)
 
     def needles(self, *, has_json: bool) -> list[bytes]:
         """Return byte strings of which a batch must contain one to hold this key in a form other than text."""
@@ -178,7 +178,7 @@ class TypedKey:
         if not has_json:
             return numbers
         # The last field of a composite key tends to be the most selective.
-        word = max(map(text_needle, reversed(self._scalars)), key=len, default=b"")
+        word = max(map(text_needle, reversed(self.scalars)), key=len, default=b"")
         return [*numbers, word]
 
 

@@ -31,7 +31,7 @@ class ConditionRewriter:
     def __init__(self, keys: PartReader, values: PartReader, *, detects_headers: bool) -> None:
         self._keys, self._values, self._detects_headers = keys, values, detects_headers
         self.key_conditions: list[c.Condition] = []
-        self._key_tests: list[KeyTest] = []
+        self.key_tests: list[KeyTest] = []
         self.fields: list[FieldTest] = []
         self.tests_keys = self.tests_values = self.seeks_number = self.seeks_binary_header = False
         self._documents: tuple[c.RecordContents | None, list[object]] = (None, [])
@@ -40,8 +40,8 @@ class ConditionRewriter:
         """Return the condition that also matches the displayed text."""
         match raw := c.unwrap(condition):
             case c.Negation(inner):
-                known, negation = len(self._key_tests), c.Negation(self.rewrite(inner))
-                for test in self._key_tests[known:]:
+                known, negation = len(self.key_tests), c.Negation(self.rewrite(inner))
+                for test in self.key_tests[known:]:
                     test.is_negated = not test.is_negated
                 return negation
             case c.AllOf(parts) | c.AnyOf(parts):
@@ -61,7 +61,7 @@ class ConditionRewriter:
                 return c.DisplayedCondition(condition, partial(self._test_value, raw), condition.needles)
             case c.AnyContains(text):
                 self.tests_keys = self.tests_values = True
-                self._key_tests.append(keys := KeyTest(raw, self._keys))
+                self.key_tests.append(keys := KeyTest(raw, self._keys))
                 self.seeks_binary_header |= self._detects_headers and bool(_SCALAR_TEXT.fullmatch(text))
                 self.seeks_number |= bool(_NUMBER.fullmatch(text))
                 return c.DisplayedCondition(
@@ -84,9 +84,9 @@ class ConditionRewriter:
         return self._test_keys(condition, KeyTest(raw, self._keys))
 
     def _test_keys(self, condition: c.Condition, test: KeyTest) -> c.Condition:
-        self._key_tests.append(test)
-        is_opaque = (test.decodes and self._keys._has_file) or (
-            test.typed is not None and test.typed._has_escapes
+        self.key_tests.append(test)
+        is_opaque = (test.decodes and self._keys.has_file) or (
+            test.typed is not None and test.typed.has_escapes
         )
         return c.DisplayedKeyCondition(condition, test.holds, () if is_opaque else condition.needles)
 
@@ -132,25 +132,25 @@ class ConditionRewriter:
     def _test_field(self, raw: c.JsonCondition, test: FieldTest, record: c.RecordContents) -> bool:
         if record is not self._documents[0]:
             self._documents = record, self._parse(raw, record) if record.value else []
-        test._observe_headers(record.headers)
+        test.observe_headers(record.headers)
         documents = self._documents[1]
-        if documents and self._values._has_schemas and (reading := self._values.read(record)):
-            documents = test._with_hidden_views(documents, reading)
+        if documents and self._values.has_schemas and (reading := self._values.read(record)):
+            documents = test.with_hidden_views(documents, reading)
         if documents and self._values.envelope is not None:
-            documents = test._with_stored_payload(documents)
+            documents = test.with_stored_payload(documents)
         return bool(documents) and test.holds(documents)
 
     def _parse(self, raw: c.JsonCondition, record: c.RecordContents) -> list[object]:
         """Return the value's JSON as displayed, and then the envelopes to which `.payload` paths refer."""
         values = self._values
-        reading = values.read(record) if values.is_interpreting or values._has_schemas else None
+        reading = values.read(record) if values.is_interpreting or values.has_schemas else None
         if reading is not None:
             document = try_parse_json(as_json(reading))
             is_wrapped = reading.is_by_schema and isinstance(document, str) and document.startswith("{")
             if is_wrapped and values.is_interpreting:
                 return _parse_embedded(str(document))
-        elif (values._is_default or values.form is DataFormat.JSON) and not (
-            values._has_schemas and values._uses_schema(record)
+        elif (values.is_default or values.form is DataFormat.JSON) and not (
+            values.has_schemas and values.uses_schema(record)
         ):
             document = raw.read(repair_json(record.value or b""), record.headers)
         else:

@@ -36,14 +36,14 @@ def describe_example(test: KeyTest, topic: str, decoder: Decoder) -> str:
             f"{test.typed.typed.decode()} is only a placeholder. To find such keys, use the filter {wanted}."
         )
     is_hex = is_undecoded(reading) and text.startswith("0x")
-    is_asked = test._uses_notation or (test.hex is not None and test.hex.is_asked)
-    if is_hex and isinstance(test.condition, KeyContains | KeyStarts | KeyMatches) and not is_asked:
+    is_requested = test.uses_notation or (test.hex is not None and test.hex.is_requested)
+    if is_hex and isinstance(test.condition, KeyContains | KeyStarts | KeyMatches) and not is_requested:
         return f"To search the hexadecimal digits of keys, put 0x before them. {EXAMPLE}{text}"
     if not test.is_impossible:
         return EXAMPLE + text
     advice = _field_advice(test, reading, has_type_of)
-    if test._size is not None and not reading.is_masked:
-        advice = f" Yours has {test._size} bytes, and the following one has {len(test.example.key or b'')}."
+    if test.size is not None and not reading.is_masked:
+        advice = f" Yours has {test.size} bytes, and the following one has {len(test.example.key or b'')}."
     return f"No stored key has this type.{advice} {EXAMPLE}{text}"
 
 
@@ -107,7 +107,7 @@ def _field_advice(test: KeyTest, reading: DecodedText, fits: Callable[[object, o
     """Suggest the first field that fits the typed value, as a sentence with a leading space."""
     if test.typed is not None and isinstance(stored := key_value(reading), dict):
         for name, value in stored.items():
-            if fits(test.typed._value, value):
+            if fits(test.typed.value, value):
                 return f" To select by one field, use a filter such as key{format_path(FieldPath((name,)))}=VALUE."
     return ""
 

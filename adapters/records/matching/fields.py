@@ -43,7 +43,7 @@ class FieldTest:
         self._find = expression.holds if isinstance(expression, FieldExists) else expression.find
         self._examined = self._uncompared = 0
         self._last_uncompared: Sequence[object] = ()
-        self._is_present = self._is_comparable = self._has_envelope = False
+        self.is_present = self._is_comparable = self._has_envelope = False
         self._headers_to_examine = _MAX_EXAMINED_VALUES
         self._header: str | None = None
         """The name of a header that the path may have been meant for."""
@@ -61,7 +61,7 @@ class FieldTest:
             if not self._is_comparable:
                 self._observe(view)
             if outcome := self._find(view):
-                self._is_comparable |= self._is_present
+                self._is_comparable |= self.is_present
                 return not self._is_negative
             is_uncompared &= outcome is None
         # A record is tested again if another condition had to wait.
@@ -70,7 +70,7 @@ class FieldTest:
             self._last_uncompared = documents
         return self._is_negative
 
-    def _with_hidden_views(self, documents: list[object], reading: DecodedText) -> list[object]:
+    def with_hidden_views(self, documents: list[object], reading: DecodedText) -> list[object]:
         """Add what the path may name although the JSON lacks it: the value's type, or a logical type's raw value."""
         self._has_type_name |= bool(reading.type_name)
         if reading.type_name and self._path.steps == (TYPE_FIELD,):
@@ -82,7 +82,7 @@ class FieldTest:
             return documents
         return [*documents, try_parse_json(reading.underlying())]
 
-    def _with_stored_payload(self, documents: list[object]) -> list[object]:
+    def with_stored_payload(self, documents: list[object]) -> list[object]:
         """Add the payload of a Connect envelope, which is the last document, if its raw numbers are needed."""
         match documents:
             case [shown, *_, {"payload": stored}] if self._needs_stored_number(self._select(shown), shown):
@@ -99,13 +99,13 @@ class FieldTest:
         # An epoch number is compared with the displayed time, because the stored one may have another unit.
         return expression.sign in ("==", "!=") or self._find(document) is None
 
-    def _observe_headers(self, headers: Sequence[tuple[str, bytes | None]]) -> None:
+    def observe_headers(self, headers: Sequence[tuple[str, bytes | None]]) -> None:
         if headers and self._headers_to_examine:
             self._headers_to_examine -= 1
             wanted = ".".join(map(str, self._path.steps)).casefold()
             self._header = next((name for name, _ in headers if name.casefold() == wanted), self._header)
 
-    def _describe_uncompared(self) -> str | None:
+    def describe_uncompared(self) -> str | None:
         """Return a sentence that counts the values to which the literal did not apply, or None if there were none."""
         if not self._uncompared:
             return None
@@ -119,7 +119,7 @@ class FieldTest:
 
     def _observe(self, document: object) -> None:
         for value in self._select(document):
-            self._is_present = True
+            self.is_present = True
             self._is_comparable |= not self._wants_number or any(
                 map(_is_numeric, value if isinstance(value, list) else (value,))
             )
@@ -132,13 +132,13 @@ class FieldTest:
     def explain(self, *, names_fields: bool, is_unwrapped: bool) -> str | None:
         """Return why the condition could not apply to any value, or None if it could."""
         name = format_path(self._path)
-        if self._header is not None and not self._is_present:
+        if self._header is not None and not self.is_present:
             return f"No record had the field {name}. Did you mean header.{self._header}?"
         if self._is_comparable or not self._examined:
             return None
         envelope = " With --value-format auto, ktui unwraps Connect's envelope and decodes its decimals."
         advice = envelope if self._has_envelope and not is_unwrapped else ""
-        if self._is_present:
+        if self.is_present:
             count = (
                 f", so {counted(self._uncompared, 'value')} could not be compared" if self._uncompared else ""
             )

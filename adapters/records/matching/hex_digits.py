@@ -25,7 +25,7 @@ _TERM: Final = re.compile(rb"[-: ]*[0-9a-f][-:0-9a-f ]*")
 class HexDigits:
     """The digits of a search, without `0x`, separators or capitals.
 
-    They select a key only if hexadecimal `is_asked` for. Otherwise, a key that displays them puts a miss in doubt.
+    They select a key only if hexadecimal `is_requested` for. Otherwise, a key that displays them puts a miss in doubt.
     """
 
     def __init__(self, condition: c.Condition, term: str, form: DataFormat, *, has_prefix: bool) -> None:
@@ -41,7 +41,7 @@ class HexDigits:
         self._is_explicit = has_prefix and not is_bare
         # A bare word such as 0x1f is more likely meant for a value.
         is_meant = has_prefix and (not is_bare or lacks_start or len(digits) >= MIN_RARE_DIGITS)
-        self.is_asked = not isinstance(condition, c.KeyIs) and (
+        self.is_requested = not isinstance(condition, c.KeyIs) and (
             self._is_hex_format or is_meant or is_hash(digits)
         )
 
@@ -63,7 +63,7 @@ class HexDigits:
         if not _TERM.fullmatch(term.replace(_ELLIPSIS.encode(), b"")):
             return None
         found = HexDigits(condition, term.translate(None, b"-: ").decode(), form, has_prefix=prefixes > 0)
-        return found if found.is_asked or len(found.digits) >= MIN_RARE_DIGITS else None
+        return found if found.is_requested or len(found.digits) >= MIN_RARE_DIGITS else None
 
     @property
     def search(self) -> str:
@@ -101,4 +101,4 @@ class HexDigits:
         if self._is_explicit:
             return not is_text(key)
         is_bytes = reading is not None and reading.form in (TextForm.HEX, TextForm.UUID) and not is_text(key)
-        return is_bytes and (self.is_asked or not (reading and reading.is_escaped))
+        return is_bytes and (self.is_requested or not (reading and reading.is_escaped))

@@ -36,7 +36,7 @@ class KeyFieldTest(FieldTest):
             return False
         uncompared, views = self._uncompared, field_views(content)
         if reading is not None:
-            views = self._with_hidden_views(views, reading)
+            views = self.with_hidden_views(views, reading)
             if reading.form is TextForm.CONNECT and "payload" in self._path.steps:
                 views += [{"payload": view} for view in views]
         is_match = self.holds(views)

@@ -44,20 +44,20 @@ class KeyTest:
     def __init__(self, condition: c.Condition, keys: PartReader) -> None:
         self.condition, self._keys = condition, keys
         self.typed: TypedKey | None = None
-        self._size: int | None = None
+        self.size: int | None = None
         """The size of a key that was typed in a numeric format, and is compared as bytes."""
         match condition:
             case c.KeyIs(bytes() as key, KeyFormat.TEXT | KeyFormat.UUID):
                 self.typed = TypedKey(key)
             case c.KeyIs(bytes() as key):
-                self._size = len(key)
+                self.size = len(key)
         self._field = KeyFieldTest(condition.expression) if isinstance(condition, c.KeyField) else None
         self.example: c.PartialRecord | None = None
         self.matched = MatchedKeys()
         self.suspect: c.PartialRecord | None = None
         """The first key that has the typed one inside a wrapper that ktui does not understand."""
         self._wrapped = WrappedKey(self.typed) if self.typed else None
-        self._uses_notation = self.typed is None and uses_byte_notation(condition)
+        self.uses_notation = self.typed is None and uses_byte_notation(condition)
         self.hex = HexDigits.of(condition, keys.form)
         self.with_digits: c.PartialRecord | None = None
         """The first key that displays the typed digits, although hexadecimal was not asked for."""
@@ -68,10 +68,10 @@ class KeyTest:
         )
         self.has_matched = self.is_negated = False
         self._fits = not isinstance(condition, c.KeyIs | c.KeyField)
-        is_stored_text = keys._is_default and not keys._has_file
+        is_stored_text = keys.is_default and not keys.has_file
         self._shortcuts = KeyShortcuts()
-        self._learns = is_stored_text and not (self._uses_notation or keys._is_internal)
-        self._values = self.typed._scalars if self.typed else []
+        self._learns = is_stored_text and not (self.uses_notation or keys.is_internal)
+        self._values = self.typed.scalars if self.typed else []
         """Values that every matching key has."""
         if self._field is not None and self._field.required_value is not None:
             self._values = [self._field.required_value]
@@ -89,7 +89,7 @@ class KeyTest:
 
     @property
     def decodes(self) -> bool:
-        return self._size is None
+        return self.size is None
 
     def holds(self, record: c.RecordContents) -> bool:
         """Return whether the record's key satisfies the condition. Raises `EvaluationPendingError`."""
@@ -103,11 +103,11 @@ class KeyTest:
 
     def _test(self, record: c.RecordContents, key: bytes) -> bool:
         typed = self.typed
-        if self._size is not None:
-            self._fits |= len(key) == self._size
+        if self.size is not None:
+            self._fits |= len(key) == self.size
             return self.condition.holds(record)
         if typed is not None and (
-            key == typed._printed_bytes or (key == typed.typed and not self._is_avro_by_file(record))
+            key == typed.printed_bytes or (key == typed.typed and not self._is_avro_by_file(record))
         ):
             return self.matched.accept(record, Closeness.SAME_BYTES)
         if typed is None and self._field is None:
@@ -119,7 +119,7 @@ class KeyTest:
         if self._fits and self._cannot_match(key) and not _has_id_header(record):
             return False
         if self._shortcuts.is_undecoded(key) and not (
-            _has_id_header(record) or (typed and (typed._has_escapes or key in typed.encodings.values()))
+            _has_id_header(record) or (typed and (typed.has_escapes or key in typed.encodings.values()))
         ):
             self._look_inside(record, key, None)
             return False
@@ -132,22 +132,22 @@ class KeyTest:
             self._fits = self._field.fits
             return is_match
         assert typed is not None
-        self._fits = self._fits or typed._could_match(key, reading) or self._is_hash(key, reading)
+        self._fits = self._fits or typed.could_match(key, reading) or self._is_hash(key, reading)
         if reading is not None and typed.matches(key, reading):
-            return self.matched.accept(record, typed._closeness(reading))
+            return self.matched.accept(record, typed.closeness(reading))
         if not self.has_matched and (reading is not None or may_be_wrapper(key)):
             self._look_inside(record, key, reading)
         return False
 
     def _has_digits(self, typed: HexDigits, record: c.RecordContents, key: bytes) -> bool:
         """Return whether the typed digits select the key. If they are only displayed in it, remember the key."""
-        if not (typed.is_asked or self._seeks_digits) or not typed.occur_in(key):
+        if not (typed.is_requested or self._seeks_digits) or not typed.occur_in(key):
             return False
         if not typed.apply_to(key, self._keys.read(record)):
             return False
-        if not typed.is_asked:
+        if not typed.is_requested:
             self.with_digits = c.PartialRecord(key, headers=tuple(record.headers))
-        return typed.is_asked
+        return typed.is_requested
 
     @property
     def _seeks_digits(self) -> bool:
@@ -197,11 +197,11 @@ class KeyTest:
 
     def _is_hash(self, key: bytes, reading: DecodedText | None) -> bool:
         is_detected = self._keys.form is DataFormat.AUTO and reading is not None and not reading.is_escaped
-        return is_detected and not (reading and reading.is_json) and self._keys._sample.is_hash(key)
+        return is_detected and not (reading and reading.is_json) and self._keys.sample.is_hash(key)
 
     def _is_avro_by_file(self, record: c.RecordContents) -> bool:
         """Return whether a schema file decodes the key. Its bytes are then text only by chance: 24 is stored as "0"."""
-        reading = self._keys.read(record) if self._keys._has_file else None
+        reading = self._keys.read(record) if self._keys.has_file else None
         return reading is not None and reading.form is TextForm.AVRO and not reading.note
 
     def holds_when_decoded(self, record: c.RecordContents) -> bool:
@@ -210,7 +210,7 @@ class KeyTest:
         if self.hex is not None and self._has_digits(self.hex, record, key):
             return True
         if self._words and self._keys.forms and not _has_id_header(record):
-            if self._keys._is_another_integer(key):
+            if self._keys.is_another_integer(key):
                 return self.condition.holds(c.PartialRecord(b"%d" % int.from_bytes(key)))
             if self._cannot_match(key) or self._shortcuts.is_undecoded(key):
                 return False
@@ -225,11 +225,11 @@ class KeyTest:
 
     def _learn_needles(self, prefix: bytes, reading: DecodedText) -> None:
         typed = self.typed
-        if prefix in self._needles or len(self._needles) >= _MAX_SCHEMAS or (typed and typed._has_escapes):
+        if prefix in self._needles or len(self._needles) >= _MAX_SCHEMAS or (typed and typed.has_escapes):
             return
         if reading.reader is not None:
             others = set(
-                filter(None, (typed.encodings.get(TextForm.INT64), typed._printed_bytes) if typed else ())
+                filter(None, (typed.encodings.get(TextForm.INT64), typed.printed_bytes) if typed else ())
             )
             self._needles[prefix] = [reading.reader.needles(value) | others for value in self._values]
 
@@ -255,20 +255,24 @@ class KeyTest:
         """Return whether one search of all these keys, which have no schema, proves that decoding adds no match."""
         if not (self._words and self._fits and keys):
             return False
-        if self.hex is not None and self.hex.is_asked and any(map(self.hex.occur_in, keys)):
+        if self.hex is not None and self.hex.is_requested and any(map(self.hex.occur_in, keys)):
             return False
         if all(map(bytes.startswith, keys, repeat(_STRUCTURED_STARTS))):
             joined = b"\n".join(keys)
             is_stored_text = b"\0" not in joined and not LOGICAL_NAME.search(joined)
             return is_stored_text and not all(word.search(joined) for word in self._words)
-        if self.typed is None and self._keys._are_more_integers(keys):
+        if self.typed is None and self._keys.are_more_integers(keys):
             return not self._words[0].search(b"%d " * len(keys) % tuple(map(int.from_bytes, keys)))
         return False
 
     def needles(self, forms: Collection[TextForm]) -> list[bytes]:
         """Return byte strings of which keys in these forms contain one if they match only once they are decoded."""
         needles = self._decoded_needles(forms)
-        if self.hex is None or _TEXT_FORMS.issuperset(forms) or not (self.hex.is_asked or self._seeks_digits):
+        if (
+            self.hex is None
+            or _TEXT_FORMS.issuperset(forms)
+            or not (self.hex.is_requested or self._seeks_digits)
+        ):
             return needles
         return [*needles, *self.hex.needles]
 
@@ -282,7 +286,7 @@ class KeyTest:
             if TextForm.HEX in forms and TextForm.HEX in typed.encodings:
                 needles.append(typed.encodings[TextForm.HEX])
             return [*needles, typed.typed.upper()] if TextForm.UUID in typed.encodings else needles
-        if self._uses_notation and TextForm.HEX in forms:
+        if self.uses_notation and TextForm.HEX in forms:
             return [b""]
         text = b"".join(self.condition.needles)
         word = text_needle(text.decode("utf-8", "replace"))

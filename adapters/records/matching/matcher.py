@@ -64,18 +64,18 @@ class DisplayMatcher:
         commands: CommandReader,
         *,
         is_exhaustive: bool = False,
-        _detects_keys: bool = False,
-        _decoder: Decoder | None = None,
-        _report: Callable[[str], object] = lambda _: None,
+        detects_keys: bool = False,
+        decoder: Decoder | None = None,
+        report: Callable[[str], object] = lambda _: None,
     ) -> None:
         """Create the matcher. With `is_exhaustive`, a key search detects the format of every key."""
-        key_format = _key_format(wanted, formats.key, detects=_detects_keys)
+        key_format = _key_format(wanted, formats.key, detects=detects_keys)
         self._topic, self._commands, self._decoder = (
             topic,
             commands,
-            _decoder or Decoder(formats=AUTO_FORMATS),
+            decoder or Decoder(formats=AUTO_FORMATS),
         )
-        reader = partial(PartReader, topic, _decoder=_decoder, _report=_report)
+        reader = partial(PartReader, topic, decoder=decoder, report=report)
         self._keys = reader(RecordPart.KEY, key_format, commands, schemas.key)
         self._values = reader(RecordPart.VALUE, formats.value, commands, schemas.value)
         self._rewriter = rewriter = ConditionRewriter(
@@ -98,8 +98,8 @@ class DisplayMatcher:
         self.plain_key: re.Pattern[bytes] | None = None
         """While all keys have been plain text, the pattern for a first record that rules out decoding its batch."""
         self._survey = KeySurvey(key_format)
-        self._has_key_schema = schemas.all_keys or self._keys._has_file
-        self._key_tests = [test for test in rewriter._key_tests if test.decodes]
+        self._has_key_schema = schemas.all_keys or self._keys.has_file
+        self._key_tests = [test for test in rewriter.key_tests if test.decodes]
         self._shapes: set[object] = set()
         self._batches_to_survey = _SURVEYED_BATCHES if rewriter.key_conditions else 0
         self._records_to_decode = _DECODED_FIRST
@@ -108,7 +108,7 @@ class DisplayMatcher:
     @property
     def inspects_batches(self) -> bool:
         """Return whether `needs_decoding` still has anything to find out."""
-        return bool(self._readers or self._rewriter._key_tests)
+        return bool(self._readers or self._rewriter.key_tests)
 
     def count_tested(self, records: Sequence[RecordContents]) -> None:
         """Note that the filter has tested these records one by one."""
@@ -153,24 +153,24 @@ class DisplayMatcher:
     def _may_fit_now(self, key: bytes) -> bool:
         """Return whether a key of a new shape may have the type that no earlier key had."""
         if (
-            not any(test.is_impossible for test in self._rewriter._key_tests)
+            not any(test.is_impossible for test in self._rewriter.key_tests)
             or len(self._shapes) >= _MAX_SHAPES
         ):
             return False
         return key_shape(key) not in self._shapes
 
     def _has_schema_values(self, content: bytes, start: int, end: int) -> bool:
-        return self._values._has_file or (
-            self._values._has_schemas and has_schema_values_in(content, start, end)
+        return self._values.has_file or (
+            self._values.has_schemas and has_schema_values_in(content, start, end)
         )
 
     def _has_schema_keys(self, key: bytes | None, content: bytes, start: int, end: int) -> bool:
         keys = self._keys
         is_long = key is not None and len(key) == 8 and bool(keys.forms)
-        is_relevant = keys._has_schemas or (
-            keys._may_lack_registry and not is_long and bool(key or self._rewriter.key_conditions)
+        is_relevant = keys.has_schemas or (
+            keys.may_lack_registry and not is_long and bool(key or self._rewriter.key_conditions)
         )
-        return keys._has_file or (is_relevant and has_schema_keys_in(content, start, end))
+        return keys.has_file or (is_relevant and has_schema_keys_in(content, start, end))
 
     def _rules_out(self, records: Sequence[RecordContents]) -> bool:
         keys = [key for record in records if (key := record.key)]
@@ -186,7 +186,7 @@ class DisplayMatcher:
     ) -> bool:
         """Return whether data without a schema could match once it is decoded. Raises AdapterError."""
         for test in self._key_tests:
-            for data in (test.typed._printed_bytes, *test.wrapper_needles(key)) if test.typed else ():
+            for data in (test.typed.printed_bytes, *test.wrapper_needles(key)) if test.typed else ():
                 if data and find_last(content, data, start, end) >= 0:
                     return True
         tests_keys = self._rewriter.tests_keys and self._keys.is_interpreting
@@ -254,7 +254,7 @@ class DisplayMatcher:
     ) -> bool:
         """Return whether the other keys refute `_may_hide_numbers`. That is much faster than testing each record."""
         keys = self._keys
-        if keys.forms or keys._sample.scalars or not self._may_hide_numbers(first_key):
+        if keys.forms or keys.sample.scalars or not self._may_hide_numbers(first_key):
             return False
         return all(map(keys.are_plain, chunks))
 
@@ -268,7 +268,7 @@ class DisplayMatcher:
             if not self._keys.is_interpreting:
                 break  # Only the explanation needs a sample.
         if not self._keys.is_interpreting:
-            return None if self._typed._printed_bytes and self._survey.has_encoded_keys else key
+            return None if self._typed.printed_bytes and self._survey.has_encoded_keys else key
         return None if self._keys.process else self._survey.stored_bytes(self._typed)
 
     def prefetch(
@@ -288,13 +288,13 @@ class DisplayMatcher:
 
         return EvaluationPendingError(wait)
 
-    def _prefer_exact_keys(self) -> bool:
+    def prefer_exact_keys(self) -> bool:
         """Let each typed key select only its closest matches from now on. Return whether that excludes any."""
         narrowed = [test.matched.require_closest() for test in self._key_tests if not test.is_negated]
         return any(narrowed)
 
     @property
-    def _has_newer_similar_key(self) -> bool:
+    def has_newer_similar_key(self) -> bool:
         """Return whether a key that only resembles a typed key was written after the closest match."""
         return any(test.matched.has_newer_similar for test in self._key_tests if not test.is_negated)
 
@@ -305,13 +305,13 @@ class DisplayMatcher:
     @property
     def _sought(self) -> list[KeyTest]:
         """Return the key tests that have seen keys and matched none. Negated tests miss nothing."""
-        tests = self._rewriter._key_tests
+        tests = self._rewriter.key_tests
         return [test for test in tests if test.example and not (test.has_matched or test.is_negated)]
 
     @property
     def is_conclusive(self) -> bool:
         """Return whether everything that the filter tested could be compared with what the user typed."""
-        tests = self._rewriter._key_tests
+        tests = self._rewriter.key_tests
         # Finding a key confirms that the keys were read in the right format.
         confirmed = self._keys if any(test.typed and test.has_matched for test in tests) else None
         if any(
@@ -377,10 +377,10 @@ class DisplayMatcher:
             hint = (
                 None if has_matches else field.explain(names_fields=names_fields, is_unwrapped=is_unwrapped)
             )
-            if hint := hint or field._describe_uncompared():
+            if hint := hint or field.describe_uncompared():
                 has_suggestion |= hint.endswith("?")
                 yield hint
-        is_field_missing = not has_matches and any(not field._is_present for field in self._rewriter.fields)
+        is_field_missing = not has_matches and any(not field.is_present for field in self._rewriter.fields)
         if is_field_missing and not has_suggestion and (key_filter := key_filter_for(self.filter.text)):
             yield f"To search for this key instead, use {key_filter}."
 

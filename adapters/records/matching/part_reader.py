@@ -19,7 +19,7 @@ from ktui._adapters.records.decoding.connect_types import LOGICAL_NAME
 from ktui._adapters.records.decoding.decoder import Decoder
 from ktui._adapters.records.decoding.format_sample import NO_SAMPLE, FormatSample
 from ktui._adapters.records.decoding.formats import foreign_framing, is_text, needs_format, read_format
-from ktui._adapters.records.decoding.internal_json import _may_have_internal_records, read_internal_record
+from ktui._adapters.records.decoding.internal_json import may_have_internal_records, read_internal_record
 from ktui._adapters.records.decoding.plain import decode_text
 from ktui._adapters.records.decoding.stray_bytes import has_stray_bytes
 from ktui._adapters.records.filters.conditions import ReadText, RecordContents
@@ -51,8 +51,8 @@ class PartReader:
         commands: CommandReader,
         schema: ReadText | None,
         *,
-        _decoder: Decoder | None = None,
-        _report: Callable[[str], object] = lambda _: None,
+        decoder: Decoder | None = None,
+        report: Callable[[str], object] = lambda _: None,
     ) -> None:
         """Create the reader. `schema` is a caller's own function for data that has a schema, or None."""
         self.part, self.form = part, form
@@ -64,16 +64,16 @@ class PartReader:
         self.reasons: Counter[str] = Counter()
         self.envelope: str | None = None
         """The JSON of the last record's Connect envelope, if it had one."""
-        self._topic, self._schema, self._report = topic, schema, _report
-        self._decoder = (_decoder or Decoder())._for_filter(RecordFormats(form, form), commands)
+        self._topic, self._schema, self.report = topic, schema, report
+        self.decoder = (decoder or Decoder()).for_filter(RecordFormats(form, form), commands)
         is_overridden = self.process is not None or (form.is_explicit and form is not DataFormat.WINDOWED)
-        registry = None if is_overridden else self._decoder._registry
-        self._has_schemas = schema is not None or (registry is not None and registry.may_have_schema(topic))
-        self._has_file = registry is not None and registry.find_file(topic, part) is not None
-        self._may_lack_registry = not (is_overridden or self._has_schemas) and part is RecordPart.KEY
+        registry = None if is_overridden else self.decoder.registry
+        self.has_schemas = schema is not None or (registry is not None and registry.may_have_schema(topic))
+        self.has_file = registry is not None and registry.find_file(topic, part) is not None
+        self.may_lack_registry = not (is_overridden or self.has_schemas) and part is RecordPart.KEY
         """True until keys have been reported to need a registry."""
-        self._is_default = self.process is None and not form.is_explicit
-        self._is_internal = form is DataFormat.AUTO and _may_have_internal_records(topic)
+        self.is_default = self.process is None and not form.is_explicit
+        self.is_internal = form is DataFormat.AUTO and may_have_internal_records(topic)
         self._last: tuple[RecordContents | None, DecodedText | None] = (None, None)
 
     def data(self, record: RecordContents) -> bytes | None:
@@ -99,7 +99,7 @@ class PartReader:
             self.forms.add(TextForm.CONNECT if LOGICAL_NAME.search(data) else TextForm.JSON)
             return True
         try:
-            reading = None if self._is_internal else read_format(data, self.form, self.part)
+            reading = None if self.is_internal else read_format(data, self.form, self.part)
         except ValueError:
             return False
         if reading is None or (
@@ -123,18 +123,18 @@ class PartReader:
     def _decode(self, record: RecordContents, data: bytes) -> DecodedText | None:
         if type(record) is MaskedRecord and (masked := record.reading(self.part)):
             return masked
-        if self._is_internal and self.process is None:
+        if self.is_internal and self.process is None:
             whole = Record(self._topic, 0, 0, -1, TimestampType.NONE, record.key, record.value)
             if (internal := read_internal_record(whole, self.part)) is not None:
                 return internal
         has_header = bool(record.headers) and any(name == ID_HEADERS[self.part] for name, _ in record.headers)
-        if self._is_default:
+        if self.is_default:
             if self._schema is not None and (text := self._schema(data, record.headers)) is not None:
                 return DecodedText(text, TextForm.AVRO)
-            if not (has_header or self._has_file or self._may_be_number(data)) and self.is_plain(data):
+            if not (has_header or self.has_file or self._may_be_number(data)) and self.is_plain(data):
                 return None
         try:
-            reading = self._decoder._decode(data, self._topic, self.part, record.headers)
+            reading = self.decoder.decode(data, self._topic, self.part, record.headers)
         except ValueError as error:
             self._count_failure(record, str(error))
             return None
@@ -142,40 +142,40 @@ class PartReader:
             reading = DecodedText(decode_text(data), TextForm.TEXT) if data.startswith(b"Struct{") else None
         if reading is not None and reading.note:
             self._count_failure(record, reading.note)
-        elif self._is_default or self.form is DataFormat.WINDOWED:
+        elif self.is_default or self.form is DataFormat.WINDOWED:
             self._check(data, reading, has_header=has_header)
         elif reading and not reading.is_json and reading.text.encode() == data:
             return None
         return reading
 
-    def _is_another_integer(self, data: bytes) -> bool:
+    def is_another_integer(self, data: bytes) -> bool:
         """Return True if only integers were read so far, and `read` would learn nothing from this one."""
         if self.form is not DataFormat.AUTO or self.forms != _INTEGER_FORMS.get(len(data)) or data[0]:
             return False
-        is_noted = bool(self.reasons) and not self._has_schemas
-        return is_noted or not has_schema_prefix(data) or self._sample.is_surely_long(data)
+        is_noted = bool(self.reasons) and not self.has_schemas
+        return is_noted or not has_schema_prefix(data) or self.sample.is_surely_long(data)
 
-    def _are_more_integers(self, keys: Sequence[bytes]) -> bool:
-        """Return `_is_another_integer` for all the keys. Small numbers, which start with zeros, need only one test."""
+    def are_more_integers(self, keys: Sequence[bytes]) -> bool:
+        """Return `is_another_integer` for all the keys. Small numbers, which start with zeros, need only one test."""
         largest = max(keys)
         if len(set(map(len, keys))) == 1 and not any(largest[:-3]):
-            return self._is_another_integer(largest)
-        return all(map(self._is_another_integer, keys))
+            return self.is_another_integer(largest)
+        return all(map(self.is_another_integer, keys))
 
     def _may_be_number(self, data: bytes) -> bool:
         """Return whether the topic's sample could show printable data to be a number."""
-        return len(data) in (4, 8) and bool(self._sample.scalars)
+        return len(data) in (4, 8) and bool(self.sample.scalars)
 
     @property
-    def _sample(self) -> FormatSample:
-        return self._decoder._samples.get((self._topic, self.part), NO_SAMPLE)
+    def sample(self) -> FormatSample:
+        return self.decoder.samples.get((self._topic, self.part), NO_SAMPLE)
 
-    def _uses_schema(self, record: RecordContents) -> bool:
-        return self._decoder.has_schema(self.data(record) or b"", self.part, record.headers, self._topic)
+    def uses_schema(self, record: RecordContents) -> bool:
+        return self.decoder.has_schema(self.data(record) or b"", self.part, record.headers, self._topic)
 
     def _count_failure(self, record: RecordContents, reason: str) -> None:
-        if self._uses_schema(record):
-            self._report(f"Some {self.part}s could not be decoded and are compared as bytes: {reason}.")
+        if self.uses_schema(record):
+            self.report(f"Some {self.part}s could not be decoded and are compared as bytes: {reason}.")
             reason = "their schema could not be used"
         self.undecodable += 1
         self.reasons[reason] += 1
@@ -185,21 +185,21 @@ class PartReader:
         inner = None if reading is None else reading.inner or reading
         if inner is not None and inner.is_by_schema:
             return
-        if not has_header and (inner or self.form is DataFormat.TEXT) and self._sample.is_hash(data):
+        if not has_header and (inner or self.form is DataFormat.TEXT) and self.sample.is_hash(data):
             return
         has_schema = has_header or has_schema_prefix(data)
         if inner is not None and inner.form is not TextForm.HEX and not has_header:
-            if has_schema and inner.form is TextForm.INT64 and not self._sample.is_among_longs(data):
+            if has_schema and inner.form is TextForm.INT64 and not self.sample.is_among_longs(data):
                 self.reasons[f"some may use a schema; {suggest_format(self.part, inner)} if they do not"] += 1
         elif (
             has_schema
             and self.part is RecordPart.KEY
-            and not (self._has_schemas or _may_have_internal_records(self._topic))
+            and not (self.has_schemas or may_have_internal_records(self._topic))
         ):
-            self._may_lack_registry = False
-            self._report(KEYS_AS_BYTES)
+            self.may_lack_registry = False
+            self.report(KEYS_AS_BYTES)
             if len(data) in _INTEGER_FORMS and not has_header:
-                self._report(_KEYS_MAY_BE_NUMBERS)
+                self.report(_KEYS_MAY_BE_NUMBERS)
         elif has_schema or (foreign_framing(data) if inner else not (is_text(data) or has_stray_bytes(data))):
             self._count_undecodable(data, has_schema=has_schema)
 
@@ -207,13 +207,13 @@ class PartReader:
         self.undecodable += 1
         if self.undecodable > _MAX_DIAGNOSED:
             return
-        if self.form is DataFormat.TEXT and _may_have_internal_records(self._topic):
+        if self.form is DataFormat.TEXT and may_have_internal_records(self._topic):
             self.reasons[f"they are in an internal format; use --{self.part}-format auto"] += 1
-        elif has_schema and self._has_schemas and len(data) != 8:
+        elif has_schema and self.has_schemas and len(data) != 8:
             self.reasons["their schema could not be used"] += 1
         else:
             self.reasons[
-                f"they {describe_data(data, self.part, has_schema=has_schema and not self._has_schemas)}"
+                f"they {describe_data(data, self.part, has_schema=has_schema and not self.has_schemas)}"
             ] += 1
 
     def is_plain(self, data: bytes) -> bool:

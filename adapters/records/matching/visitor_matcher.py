@@ -22,7 +22,7 @@ class VisitorMatcher(DisplayMatcher):
 
     def __init__(self, *args: Any, **options: Any) -> None:
         super().__init__(*args, **options)
-        self._masks = self._decoder._masks
+        self._masks = self._decoder.masks
         self._has_own_masks = any(self._masks.rules_for(self._topic, part) for part in RecordPart)
         self._last: tuple[c.RecordContents, c.RecordContents] | None = None
         self._has_masked = False
@@ -63,13 +63,13 @@ class VisitorMatcher(DisplayMatcher):
         if not rules or not (data := reader.data(record)):
             return None
         whole = Record(self._topic, 0, 0, -1, TimestampType.NONE, record.key, record.value)
-        if reader._is_internal and (internal := read_internal_record(whole, part)):
+        if reader.is_internal and (internal := read_internal_record(whole, part)):
             reading = self._masks.apply(internal, self._topic, part, record.headers)
         else:
-            reading = reader._decoder._read_masked(data, self._topic, part, record.headers)
+            reading = reader.decoder.read_masked(data, self._topic, part, record.headers)
         self._has_masked |= reading.is_masked
         if reading.text == MASK and all(rule.field for rule in rules):
-            reader._report(f"Some {part}s were not searched, because their masked fields cannot be located.")
+            reader.report(f"Some {part}s were not searched, because their masked fields cannot be located.")
         if reading.form is TextForm.TEXT and reading.text != MASK:
             reading = replace(reading, form=TextForm.JSON)  # Large JSON is displayed as text.
         return None if reading.shows_bytes else reading

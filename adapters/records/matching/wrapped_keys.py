@@ -29,8 +29,8 @@ class WrappedKey:
     """A test for stored keys that do not match a typed key, but contain it as a whole value."""
 
     def __init__(self, typed: TypedKey) -> None:
-        self._value = typed._value
-        text = typed._value if isinstance(typed._value, str) else typed._body
+        self._value = typed.value
+        text = typed.value if isinstance(typed.value, str) else typed.body
         self._data = text.encode("utf-8", "replace") if len(text) >= _MIN_BINARY_LENGTH else b""
         self._in_text = re.compile(rf"""["'=(\[{{,>:] ?{re.escape(text)}(?: ?[,;)\]}}<]|["'](?!\s*:))""")
         self._uuid = typed.encodings.get(TextForm.UUID)

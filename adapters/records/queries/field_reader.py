@@ -44,10 +44,10 @@ class FieldReader:
     """A reader of chosen fields."""
 
     def __init__(
-        self, fields: Sequence[RecordField], decoder: Decoder, *, _identifies_keys: bool = False
+        self, fields: Sequence[RecordField], decoder: Decoder, *, identifies_keys: bool = False
     ) -> None:
         self.fields = fields
-        self._identifies_keys = _identifies_keys
+        self._identifies_keys = identifies_keys
         self._decoder = decoder
         self._paths = [None if field.source == "key-path" else field.path for field in fields]
         """Each field's path in the value."""

@@ -76,7 +76,7 @@ class LatestRecords:
             key=attrgetter("timestamp"),
         )
 
-    def _matches_in(self, topic: str) -> Iterator[Record]:
+    def matches_in(self, topic: str) -> Iterator[Record]:
         """Yield the matches of one topic, which may be added again meanwhile."""
         for place, held in self._partitions.items():
             if place[0] == topic:

@@ -68,11 +68,11 @@ class QueryRunner:
         self._cluster, self._spec, self._output = cluster, spec, output
         context = SearchContext if is_multi_topic(spec.topic) else TailContext
         self.state = context(with_rack(_scan_spec(spec), cluster.target), _Forwarder(self._receive))
-        decoder._samples = self.state._sampler.samples
-        self._masks = decoder._masks
+        decoder.samples = self.state.sampler.samples
+        self._masks = decoder.masks
         self._registry = registry_for(cluster.target)
-        self._fields = FieldReader(query.count_by or (), decoder, _identifies_keys=True)
-        self._group_fields = FieldReader([field for field, _ in query.group], decoder, _identifies_keys=True)
+        self._fields = FieldReader(query.count_by or (), decoder, identifies_keys=True)
+        self._group_fields = FieldReader([field for field, _ in query.group], decoder, identifies_keys=True)
         self._counter = GroupCounter(query.count_by or ())
         start_ms = spec.start.at_ms if isinstance(spec.start, Since) else 0
         self._names_keys = any(map(_names_key, spec.filter.conditions))
@@ -171,9 +171,9 @@ class QueryRunner:
         before, has_newer = sum(latest.matches.values()), False
         for topic, rest in self._filters.items():
             for wanted in self.topic_context(topic).filter, rest:
-                if isinstance(matcher := wanted.interpreter, DisplayMatcher) and matcher._prefer_exact_keys():
-                    has_newer |= matcher._has_newer_similar_key
-                    for batch in in_batches(latest._matches_in(topic)):
+                if isinstance(matcher := wanted.interpreter, DisplayMatcher) and matcher.prefer_exact_keys():
+                    has_newer |= matcher.has_newer_similar_key
+                    for batch in in_batches(latest.matches_in(topic)):
                         await self._retain(latest, batch, wanted)
                         await asyncio.sleep(0)
         if dropped := before - sum(latest.matches.values()):

@@ -32,7 +32,7 @@ async def find_while_preparing(
             has_started = True
             await prepare(topic)
 
-    lookup._on_unconfirmed, is_valid = first.put_nowait, False
+    lookup.on_unconfirmed, is_valid = first.put_nowait, False
     try:
         with in_background(prepare_first()) as preparing:
             topic = await lookup.find()
@@ -41,7 +41,7 @@ async def find_while_preparing(
                 await preparing
             return topic
     finally:
-        lookup._on_unconfirmed = None
+        lookup.on_unconfirmed = None
         await asyncio.wait([preparing])
         if has_started and not is_valid:
             context.clear_topic_state()
@@ -61,7 +61,7 @@ def record_confirmation(context: TailContext, confirmation: Confirmation, *, is_
             Verdict.DISPUTED, f"{name_senders(confirmation.stale)} fell behind the other brokers"
         )
     if before is not None and context.doubt != before:
-        context._withdraw_note(before.sentence)
+        context.withdraw_note(before.sentence)
     if confirmation.stale_note is not None:
         context.note_once(confirmation.stale_note)
     if context.doubt is not None and context.doubt != before:

@@ -21,7 +21,7 @@ from ktui._adapters.common.errors import AdapterError
 from ktui._adapters.common.offset_account import OffsetAccount
 from ktui._adapters.records.decoding.format_sample import FormatSampler
 from ktui._adapters.records.filters.filter import Filter
-from ktui._adapters.records.lazy_records import _count_older
+from ktui._adapters.records.lazy_records import count_older
 from ktui._adapters.records.partitioning.learner import PartitionerLearner
 from ktui._adapters.records.reading.budget import BandwidthLimiter, ThroughputMeter
 from ktui._adapters.records.reading.late_start import TailBeginning
@@ -68,7 +68,7 @@ class TailContext:
         self.cursors: dict[int, PartitionCursor] = {}
         self.beginning: TailBeginning | None = None
         self.learner: PartitionerLearner | None = None
-        self._sampler = sampler or FormatSampler(spec.topic)
+        self.sampler = sampler or FormatSampler(spec.topic)
         self.why_distrusted: str | None = None
         """The reason why partition prediction was abandoned, or None."""
         self.confirms_absence = False
@@ -95,7 +95,7 @@ class TailContext:
         """True if the filter met a key or value that it could not decode."""
         self.doubt: Doubt | None = None
         """The reason why other brokers have not confirmed the topic's leaders and partitions."""
-        self._is_confirming = False
+        self.is_confirming = False
         """True while the positions rest on the first broker's word alone."""
         self._total_seen = 0
         self._measured_bytes = self._measured_offsets = 0
@@ -151,14 +151,14 @@ class TailContext:
             self.wake.set()
         self.is_dirty = True
 
-    def _sample_formats(self, data: bytes, batches: Sequence[RecordBatch]) -> None:
+    def sample_formats(self, data: bytes, batches: Sequence[RecordBatch]) -> None:
         """Sample the first fetched batches before any is filtered, so that the first record has evidence too."""
         with suppress(AdapterError):  # The scan reports a damaged batch.
             for batch in batches[:_SAMPLED_BATCHES]:
-                if not self._sampler.is_starting or batch.start - batches[0].start > _SAMPLED_BYTES:
+                if not self.sampler.is_starting or batch.start - batches[0].start > _SAMPLED_BYTES:
                     return
                 if not batch.is_control:
-                    self._sampler.observe(next(iter_record_chunks(data, batch), ()))
+                    self.sampler.observe(next(iter_record_chunks(data, batch), ()))
 
     def update_evidence(self) -> None:
         """Recompute which partition, if any, is predicted to hold the key that the filter searches for."""
@@ -193,17 +193,17 @@ class TailContext:
     def count_older(self, records: Iterable[Record]) -> int:
         """Return how many of the records are older than the start time, or 0 if the tail does not start at a time."""
         start = self.spec.start
-        return _count_older(records, start.at_ms) if isinstance(start, Since) else 0
+        return count_older(records, start.at_ms) if isinstance(start, Since) else 0
 
     def _clear_losses(self) -> None:
         """Clear the record of deleted, corrupt and undecodable data, which reading again will find again."""
         self.lost, self.damaged, self.has_undecoded = 0, 0, False
         while self._filter_notes:
-            self._withdraw_note(self._filter_notes.pop())
+            self.withdraw_note(self._filter_notes.pop())
         for cursor in self.cursors.values():
             cursor.lost, cursor.damaged, cursor.was_truncated = 0, 0, False
-            cursor.offsets, cursor._is_start_compacted = OffsetAccount(), False
-            cursor._has_structural_damage = False
+            cursor.offsets, cursor.is_start_compacted = OffsetAccount(), False
+            cursor.has_structural_damage = False
 
     def reset_positions(self) -> None:
         """Discard in-flight work and clear every partition's position, so that start offsets are looked up again."""
@@ -239,7 +239,7 @@ class TailContext:
         """Discard the topic ID, cursors and samples, because the topic may have been recreated."""
         self.topic_id = self.learner = self.why_distrusted = self.outage = None
         self.cursors.clear()
-        self._sampler.reset()
+        self.sampler.reset()
         self.update_evidence()
 
     def reader(self, pool: BrokerPool, *, read_committed: bool) -> PartitionReader:
@@ -273,13 +273,13 @@ class TailContext:
         if sentence not in self._notes:
             self.note(sentence)
 
-    def _note_for_filter(self, text: str) -> None:
+    def note_for_filter(self, text: str) -> None:
         """Add a note about data that the filter cannot inspect. It lasts until the records are read again."""
         if text not in self._notes:
             self.note(text)
             self._filter_notes = {text, *self._filter_notes.intersection(self._notes)}
 
-    def _withdraw_note(self, text: str) -> None:
+    def withdraw_note(self, text: str) -> None:
         """Remove a note that no longer holds."""
         self._notes = [note for note in self._notes if note != text]
         self.is_dirty = True
@@ -391,7 +391,7 @@ class TailContext:
             sentence=self.sentence,
             filter_revision=self.filter_revision,
             doubt=self.doubt,
-            _samples=dict(self._sampler.samples),
+            samples=dict(self.sampler.samples),
             has_undecoded=self.has_undecoded or not (interpreter is None or interpreter.is_conclusive),
             hints=() if interpreter is None else tuple(interpreter.explain(has_matches=bool(self.matched))),
         )
@@ -403,7 +403,7 @@ class TailContext:
         places = [cursor.snapshot(now) for _, cursor in sorted(self.cursors.items())]
         if self.outage is not None:
             places = [replace(place, trouble=self.outage) if place.trouble else place for place in places]
-        if self._is_confirming or (len(self.order) and not self.matched):
+        if self.is_confirming or (len(self.order) and not self.matched):
             # A stale end, or a first match that waits for its turn, would make the result look empty.
             places = [replace(place, is_scanned=False) for place in places]
         return tuple(places)

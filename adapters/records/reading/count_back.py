@@ -12,7 +12,7 @@ from ktui._adapters.client.connections.pool import BrokerPool
 from ktui._adapters.client.reader import PartitionReader
 from ktui._adapters.common.errors import AdapterError
 from ktui._adapters.records.reading.context import TailContext
-from ktui._adapters.records.reading.nearby import _FETCH_BYTES, NearbyRecords
+from ktui._adapters.records.reading.nearby import FETCH_BYTES, NearbyRecords
 from ktui._adapters.records.reading.partition_cursor import PartitionCursor
 from ktui._adapters.records.reading.record_stream import RecordStream
 from ktui._adapters.records.tail_spec import Isolation
@@ -61,12 +61,12 @@ async def _adjust_starts(run: TailContext, pool: BrokerPool, cursors: Sequence[P
 
 async def _looks_dense(reader: PartitionReader, cursor: PartitionCursor, window: range) -> bool:
     """Return whether each offset has a record, judging by one fetch and, if that is too small, by the last offset."""
-    stream = RecordStream(reader, cursor.partition, window, fetch_bytes=_FETCH_BYTES)
+    stream = RecordStream(reader, cursor.partition, window, fetch_bytes=FETCH_BYTES)
     try:
         records = await stream.read()
         if stream.is_done:
             if cursor.stop is not None and len(records) == len(window):
-                cursor._probed = stream._fetched
+                cursor.probed = stream.fetched
             return len(records) == len(window)
         if len(records) < stream.position - window.start:
             return False
@@ -82,7 +82,7 @@ async def _count_back(reader: PartitionReader, cursor: PartitionCursor, window: 
         records = await nearby.last(log, len(window))
     except AdapterError:
         return None  # The partition's reader will hit the same error and report it.
-    if len(records) < len(window) and nearby._reads_left:
+    if len(records) < len(window) and nearby.reads_left:
         return log.start
     return records[0].offset if records else None
 

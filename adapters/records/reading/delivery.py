@@ -58,9 +58,9 @@ def _awaited_partitions(context: TailContext, *, is_in_the_way: bool) -> list[in
     now = asyncio.get_running_loop().time()
     if is_in_the_way:
         stalled = [cursor for cursor in context.cursors.values() if cursor.is_stalled(now)]
-        if overdue := sorted(cursor.partition for cursor in stalled if cursor._is_overdue):
+        if overdue := sorted(cursor.partition for cursor in stalled if cursor.is_overdue):
             context.note_once(_out_of_order_message(overdue, "did not respond at the start"))
-        if silent := sorted(cursor.partition for cursor in stalled if not cursor._is_overdue):
+        if silent := sorted(cursor.partition for cursor in stalled if not cursor.is_overdue):
             context.note_once(silent_partitions_message(silent, context.patience_s))
     if context.is_guess_unconfirmed and not any(
         cursor.is_stalled(now) for cursor in context.cursors.values()

@@ -36,9 +36,9 @@ class DenyingLeaders:
             if time.monotonic() - self._tested_at.get(cursor.leader, -inf) >= RECHECK_S:
                 self._tested_at[cursor.leader] = time.monotonic()
                 self._reasons[cursor.leader] = await _test(pool, cursor.leader)
-            cursor._denial_reason = self._reasons.get(cursor.leader)
-            if cursor.denials and cursor._denial_reason is not None:
-                cursor.trouble = cursor._denial_reason
+            cursor.denial_reason = self._reasons.get(cursor.leader)
+            if cursor.denials and cursor.denial_reason is not None:
+                cursor.trouble = cursor.denial_reason
 
 
 async def _test(pool: BrokerPool, leader: int) -> str | None:

@@ -213,11 +213,11 @@ class TailEngine:
             self._apply_metadata(topic)
             await self._position_partitions()
 
-        context._is_confirming = is_first
+        context.is_confirming = is_first
         try:
             topic = await (find_while_preparing(context, lookup, prepare) if is_first else lookup.find())
         finally:
-            context._is_confirming = False
+            context.is_confirming = False
         if lookup.confirmation is not None:
             record_confirmation(context, lookup.confirmation, is_first=is_first)
         # Disputed metadata is better than none, but must not replace what the tail already knows.

@@ -43,7 +43,7 @@ class TopicLookup:
         """The brokers that this response listed."""
         self.confirmation: Confirmation | None = None
         """What the other brokers made of that response."""
-        self._on_unconfirmed: Callable[[TopicDescription], None] | None = None
+        self.on_unconfirmed: Callable[[TopicDescription], None] | None = None
         self._turn: int | None = None
 
     async def find(self) -> TopicDescription | None:
@@ -66,10 +66,10 @@ class TopicLookup:
             raise WrongClusterError(
                 f"the cluster ID is {cluster_id}, but --expect-cluster-id is {self._expected}"
             )
-        if self._on_unconfirmed is not None:
+        if self.on_unconfirmed is not None:
             topic = describe_all([self._topic], view.metadata, None)[self._topic]
             if isinstance(topic, TopicDescription):
-                self._on_unconfirmed(topic)
+                self.on_unconfirmed(topic)
 
     async def knows_only_other_topics(self) -> bool:
         """Return whether the broker lists topics, but not this one. An error counts as no."""
@@ -93,12 +93,12 @@ class TopicLookup:
         responses = await asyncio.gather(
             *(
                 self._list_leader_offsets(leader, indexes, at, reads_committed, lane)
-                for leader, indexes in _by_leader(leaders, leaders).items()
+                for leader, indexes in by_leader(leaders, leaders).items()
             )
         )
         return {partition: offset for response in responses for partition, offset in response.items()}
 
-    async def _records_at_time(
+    async def records_at_time(
         self, leaders: Mapping[int, int], at_ms: int, topic_id: bytes | None, lane: Lane
     ) -> dict[int, TimeResult]:
         """Return the result of a lookup by time for each partition. `leaders` maps partitions to their leaders."""
@@ -112,9 +112,7 @@ class TopicLookup:
                 except AdapterError as error:
                     result.errors.update({(self._topic, index): error for index in indexes})
 
-            await asyncio.gather(
-                *(send(*one) for one in _by_leader(partitions[self._topic], leaders).items())
-            )
+            await asyncio.gather(*(send(*one) for one in by_leader(partitions[self._topic], leaders).items()))
             return result
 
         client = KafkaClient(self.pool, timeout_s=self._timeout_s)
@@ -151,7 +149,7 @@ class TopicLookup:
         return self.pool.link(leader, lane, timeout_s=self._timeout_s)
 
 
-def _by_leader(wanted: Iterable[int], leaders: Mapping[int, int]) -> dict[int, list[int]]:
+def by_leader(wanted: Iterable[int], leaders: Mapping[int, int]) -> dict[int, list[int]]:
     shares: defaultdict[int, list[int]] = defaultdict(list)
     for partition in wanted:
         shares[leaders[partition]].append(partition)

@@ -8,7 +8,7 @@ from ktui._adapters.client.reader import PartitionReader
 from ktui._adapters.records.reading.record_stream import RecordStream
 from ktui._adapters.records.record import Record
 
-_FETCH_BYTES: Final = 1 << 18
+FETCH_BYTES: Final = 1 << 18
 _MAX_READS: Final = 50
 """The maximum number of reads per lookup, after which the records found so far are returned."""
 
@@ -19,14 +19,14 @@ class NearbyRecords:
     def __init__(self, reader: PartitionReader, partition: int) -> None:
         self._reader = reader
         self._partition = partition
-        self._reads_left = _MAX_READS
+        self.reads_left = _MAX_READS
 
     async def around(self, offset: int, *, before: int, after: int) -> tuple[Record, ...]:
         """Return the record at the offset, if there is one, between its neighbours."""
         log = (await self._reader.range_of(self._partition)).offsets
         stream = self._open_stream(max(offset, log.start), log.stop)
         newer = await self._read(stream, after + 1)
-        stream._require_intact(offset + 1)
+        stream.require_intact(offset + 1)
         newer = newer if newer and newer[0].offset == offset else newer[:after]
         return (*await self.last(range(log.start, min(offset, log.stop)), before), *newer)
 
@@ -37,11 +37,11 @@ class NearbyRecords:
         """
         found: list[Record] = []
         end, span = offsets.stop, count
-        while end > offsets.start and len(found) < count and self._reads_left > 0:
+        while end > offsets.start and len(found) < count and self.reads_left > 0:
             first = max(offsets.start, end - span)
             stream = self._open_stream(first, end)
             part: list[Record] = []
-            while not stream.is_done and self._reads_left > 0:
+            while not stream.is_done and self.reads_left > 0:
                 part = [*part, *await self._read_once(stream, span)][-count:]
             if not stream.is_done:
                 break  # These records are not adjacent to those already found.
@@ -51,16 +51,16 @@ class NearbyRecords:
 
     def _open_stream(self, first: int, end: int) -> RecordStream:
         """Create a record stream for the offsets from `first` up to, but not including, `end`."""
-        return RecordStream(self._reader, self._partition, range(first, end), fetch_bytes=_FETCH_BYTES)
+        return RecordStream(self._reader, self._partition, range(first, end), fetch_bytes=FETCH_BYTES)
 
     async def _read(self, stream: RecordStream, count: int) -> list[Record]:
         """Read up to `count` records from a stream, stopping early at the read limit."""
         found: list[Record] = []
-        while not stream.is_done and len(found) < count and self._reads_left > 0:
+        while not stream.is_done and len(found) < count and self.reads_left > 0:
             found += await self._read_once(stream, count - len(found))
         return found
 
     async def _read_once(self, stream: RecordStream, max_records: int) -> list[Record]:
         """Read from a stream once, counting towards the read limit."""
-        self._reads_left -= 1
+        self.reads_left -= 1
         return await stream.read(max_records)

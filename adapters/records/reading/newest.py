@@ -111,7 +111,7 @@ async def _read_last_records(
             stream = RecordStream(reader, partition, range(first, end), fetch_bytes=_FETCH_BYTES)
             records = (*retained, *await stream.read())
             if not records:
-                stream._require_intact()
+                stream.require_intact()
             reached = end if stream.is_done else stream.position
     return records
 

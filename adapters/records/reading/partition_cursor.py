@@ -88,23 +88,23 @@ class PartitionCursor:
     """Whether the log has lost its end since reading began."""
     seen: int = 0
     """The number of records scanned since `start`."""
-    _probed: RecordSet | None = None
+    probed: RecordSet | None = None
     """The records that a probe for gaps has just fetched from the start, so that the reader need not fetch them."""
     end_withheld_at: tuple[int, int | None] | None = None
     """The leader epoch and high watermark at which the leader last withheld the end. `first_end` is None meanwhile."""
     offsets: OffsetAccount = field(default_factory=OffsetAccount)
     """The account of the offsets scanned since `start`."""
-    _is_start_compacted: bool = False
-    _has_structural_damage: bool = False
-    _read_in_epoch: int = NOTHING
+    is_start_compacted: bool = False
+    has_structural_damage: bool = False
+    read_in_epoch: int = NOTHING
     """The partition's leader epoch when the last batch was fetched."""
-    _is_overdue: bool = False
+    is_overdue: bool = False
     """Whether the tail has started without this partition, because its leader did not respond."""
-    _is_start_late: bool = False
+    is_start_late: bool = False
     """Whether its silence lasted longer than its distance explains."""
     denials: int = 0
     """The number of consecutive failures in which the leader denied that it leads."""
-    _denial_reason: str | None = None
+    denial_reason: str | None = None
     """The reason for those denials, if a test has found one."""
 
     def node(self, now: float) -> int:
@@ -182,7 +182,7 @@ class PartitionCursor:
 
     def _is_silent(self, now: float) -> bool:
         """Return whether the partition has waited for a response for longer than its timeout."""
-        return self._is_overdue or (
+        return self.is_overdue or (
             self.silent_since is not None and now - self.silent_since > self.patience_s
         )
 
@@ -196,14 +196,12 @@ class PartitionCursor:
         if self.trouble is None:
             self.silent_since = None
 
-    def mark_failed(self, now: float, why: str, *, pause_s: float, _code: int | None = None) -> None:
+    def mark_failed(self, now: float, why: str, *, pause_s: float, code: int | None = None) -> None:
         """Record a failure and delay the next attempt with exponential backoff of up to two seconds."""
         self.mark_waiting(now)
-        is_denial = _code in (ErrorCode.NOT_LEADER_OR_FOLLOWER, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
-        self.denials, self._denial_reason = (
-            (self.denials + 1, self._denial_reason) if is_denial else (0, None)
-        )
-        self.trouble = self._denial_reason or why
+        is_denial = code in (ErrorCode.NOT_LEADER_OR_FOLLOWER, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
+        self.denials, self.denial_reason = (self.denials + 1, self.denial_reason) if is_denial else (0, None)
+        self.trouble = self.denial_reason or why
         self.failures += 1
         self.not_before = now + min(2.0, pause_s * 2 ** min(self.failures - 1, 5))
 
@@ -216,9 +214,9 @@ class PartitionCursor:
     def mark_healthy(self) -> None:
         """Clear the error, the backoff and the silence timer after a successful response."""
         self.trouble = self.silent_since = None
-        self._is_overdue = self._is_start_late = False
+        self.is_overdue = self.is_start_late = False
         self.failures = self.denials = 0
-        self._denial_reason = None
+        self.denial_reason = None
         self.not_before = 0.0
 
     def snapshot(self, now: float) -> PartitionPosition:
@@ -243,8 +241,8 @@ class PartitionCursor:
             log_start=self.log_start,
             seen=self.seen,
             offsets=self.offsets,
-            is_start_compacted=self._is_start_compacted,
-            has_structural_damage=self._has_structural_damage,
+            is_start_compacted=self.is_start_compacted,
+            has_structural_damage=self.has_structural_damage,
         )
 
 

@@ -29,7 +29,7 @@ from ktui._adapters.common.errors import (
 from ktui._adapters.records.reading.context import TailContext
 from ktui._adapters.records.reading.future_records import skip_old_future_records
 from ktui._adapters.records.reading.late_start import WHY_UNKNOWN, TailBeginning, earlier_end, is_future
-from ktui._adapters.records.reading.lookup import TopicLookup, _by_leader
+from ktui._adapters.records.reading.lookup import TopicLookup, by_leader
 from ktui._adapters.records.reading.partition_cursor import PartitionCursor, format_partitions
 from ktui._adapters.records.reading.unconfirmed_end import (
     accepts_unconfirmed_ends,
@@ -206,7 +206,7 @@ async def _list_end_offsets(
         readable.update(stable)
         listed_at.update(dict.fromkeys(partitions, asyncio.get_running_loop().time()))
 
-    await asyncio.gather(*(list_on(*share) for share in _by_leader(leaders, leaders).items()))
+    await asyncio.gather(*(list_on(*share) for share in by_leader(leaders, leaders).items()))
     return watermarks, readable, listed_at
 
 
@@ -226,12 +226,12 @@ async def _look_up_earlier_ends(
         for cursor in cursors
         if isinstance(ends.get(cursor.partition), int) and not cursor.is_added
         if beginning.is_late(
-            listed_at[cursor.partition], has_failed=bool(cursor.trouble) or cursor._is_start_late
+            listed_at[cursor.partition], has_failed=bool(cursor.trouble) or cursor.is_start_late
         )
     }
     if not leaders:
         return {}
-    results = await lookup._records_at_time(leaders, beginning.lookup_ms, run.topic_id, Lane.READ)
+    results = await lookup.records_at_time(leaders, beginning.lookup_ms, run.topic_id, Lane.READ)
     if any(map(is_future, results.values())):
         reader = run.reader(lookup.pool, read_committed=False)
         results = await skip_old_future_records(reader, results, ends, beginning.lookup_ms)
@@ -252,7 +252,7 @@ async def _look_up_start_time(
     """Return the first records at the start time, or an empty mapping if the tail does not start at a time."""
     start = run.spec.start
     return (
-        await lookup._records_at_time(leaders, start.at_ms, run.topic_id, lane)
+        await lookup.records_at_time(leaders, start.at_ms, run.topic_id, lane)
         if isinstance(start, Since)
         else {}
     )
@@ -287,7 +287,7 @@ def _initialize_cursor(
             asyncio.get_running_loop().time(),
             describe_lookup_failure(error) if error else "the broker did not return its offsets",
             pause_s=_RETRY_BACKOFF_S,
-            _code=error.code if isinstance(error, RequestError) else None,
+            code=error.code if isinstance(error, RequestError) else None,
         )
         return
     cursor.mark_healthy()

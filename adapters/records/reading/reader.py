@@ -182,9 +182,9 @@ class BrokerReader:
 
     def _take_probed(self, cursors: Sequence[PartitionCursor]) -> _Fetched | None:
         """Return the response of the probe for gaps, if it makes this fetch unnecessary."""
-        probed = cursors[0]._probed
+        probed = cursors[0].probed
         for cursor in cursors:
-            cursor._probed = None
+            cursor.probed = None
         if probed is None or len(cursors) > 1 or probed.offset != cursors[0].position:
             return None
         self._context.count_bytes(len(probed.data))
@@ -406,7 +406,7 @@ class BrokerReader:
         epoch = batches[-1].epoch if batches and batches[-1].last_offset + 1 == cursor.position else NOTHING
         # No checksum covers a batch's epoch, and a broker rejects every fetch that names one from the future.
         cursor.last_epoch = NOTHING if 0 <= leader_epoch < epoch else max(NOTHING, epoch)
-        cursor._read_in_epoch = leader_epoch
+        cursor.read_in_epoch = leader_epoch
         return True
 
     def _handle_partition_error(self, cursor: PartitionCursor, code: int) -> None:
@@ -421,13 +421,13 @@ class BrokerReader:
             cursor.is_out_of_range = True
         else:
             cursor.needs_leader = True
-        cursor.mark_failed(now, describe_error_code(code), pause_s=_RETRY_BACKOFF_S, _code=code)
+        cursor.mark_failed(now, describe_error_code(code), pause_s=_RETRY_BACKOFF_S, code=code)
         self._context.is_dirty = True
         self._context.wake.set()
 
     def _handle_truncation(self, cursor: PartitionCursor, end: int) -> None:
         """Report that the log was truncated after a leader change, and rewind the cursor to the new end."""
-        if cursor.last_epoch < cursor.leader_epoch == cursor._read_in_epoch:
+        if cursor.last_epoch < cursor.leader_epoch == cursor.read_in_epoch:
             cursor.last_epoch = NOTHING  # The leader has not changed, so the last batch's epoch is corrupt.
             return
         self._context.note(
@@ -457,7 +457,7 @@ class BrokerReader:
         context, pace = self._context, StepTimer()
         pause_s = _YIELD_S if context.spec.follows else 0
         for fetched in sets:
-            context._sample_formats(fetched.data, fetched.visible)
+            context.sample_formats(fetched.data, fetched.visible)
         for fetched in sets:
             cursor = context.cursors.get(fetched.header.partition)
             if cursor is None or context.generation != generation:
@@ -491,11 +491,11 @@ class BrokerReader:
         context, spec = self._context, self._context.spec
         for damage in fetched.damage_before(cursor.stop):
             self._report_damage(cursor.partition, str(damage))
-            cursor._has_structural_damage |= damage.is_structural
+            cursor.has_structural_damage |= damage.is_structural
         if spec.start == Offset(fetched.offset):
-            cursor._is_start_compacted = account_for_offsets(fetched, fetched.offset + 1).compacted > 0
+            cursor.is_start_compacted = account_for_offsets(fetched, fetched.offset + 1).compacted > 0
         if fetched.batches and fetched.batches[0].has_no_time and context.filter.has_time_range:
-            context._note_for_filter(NO_TIME)
+            context.note_for_filter(NO_TIME)
         return ScanJob(
             topic=spec.topic,
             partition=cursor.partition,
@@ -506,7 +506,7 @@ class BrokerReader:
             aborted=None,
             is_verified=True,
             counts_only=spec.delivery is Delivery.COUNT_ONLY and context.filter.matches_all,
-            sampler=context._sampler,
+            sampler=context.sampler,
         )
 
     def _end_scan(self, cursor: PartitionCursor, fetched: RecordSet) -> None:

@@ -62,20 +62,20 @@ class RecordStream:
         self._partition = partition
         self._fetch_bytes = fetch_bytes
         self._decoded_bytes = decoded_bytes
-        self._fetched: RecordSet | None = None
+        self.fetched: RecordSet | None = None
         self._pending: deque[RecordBatch] = deque()
 
     @property
     def is_done(self) -> bool:
         """Return whether the stream has reached the end of the range, the end of the log, or an open transaction."""
-        fetched = self._fetched
+        fetched = self.fetched
         is_drained = fetched is not None and not self._pending and 0 <= fetched.readable_end <= self.position
         return is_drained or self.position >= self.stop
 
     @property
     def is_held_back(self) -> bool:
         """Return whether an open transaction stopped the stream before the end of the range."""
-        fetched = self._fetched
+        fetched = self.fetched
         return self.is_done and self.position < self.stop and fetched is not None and fetched.is_held_back
 
     async def read(self, max_records: int = END_OF_LOG) -> list[Record]:
@@ -85,14 +85,14 @@ class RecordStream:
         """
         if self.is_done:
             return []
-        if self._fetched is None or not self._pending:
-            self._fetched = await self._fetch()
-            self._pending = deque(self._fetched.visible)
+        if self.fetched is None or not self._pending:
+            self.fetched = await self._fetch()
+            self._pending = deque(self.fetched.visible)
         records: list[Record] = []
         budget = self._decoded_bytes
         # Stopping at half of the budget avoids splitting most batches, which would be decompressed twice.
         while self._pending and 2 * budget > self._decoded_bytes:
-            for record in self._decode(self._fetched.data, self._pending[0]):
+            for record in self._decode(self.fetched.data, self._pending[0]):
                 records.append(record)
                 budget -= record.kept_bytes()
                 if budget <= 0 or len(records) >= max_records:
@@ -100,7 +100,7 @@ class RecordStream:
                     return records
             self._advance(self._pending.popleft().last_offset + 1)
         if not self._pending:
-            self._advance(self._fetched.next_offset)
+            self._advance(self.fetched.next_offset)
         return records
 
     async def first(self, count: int, *, max_reads: int) -> list[Record]:
@@ -111,20 +111,20 @@ class RecordStream:
         """
         for _ in range(max_reads):
             records = await self.read(count)
-            self._require_intact(records[0].offset if records else END_OF_LOG)
+            self.require_intact(records[0].offset if records else END_OF_LOG)
             if records or self.is_done:
                 return records
         return []
 
-    def _require_intact(self, stop: int = END_OF_LOG) -> None:
+    def require_intact(self, stop: int = END_OF_LOG) -> None:
         """Raise ProtocolError if the stream has skipped damage below the offset `stop`."""
         for offset, reason in self.damage.items():
             if offset < stop:
                 raise ProtocolError(reason)
 
-    async def _drain(self, receive: Callable[[Sequence[RawRecord]], None]) -> None:
+    async def drain(self, receive: Callable[[Sequence[RawRecord]], None]) -> None:
         """Pass the records of one fetch to `receive`, without building `Record` objects. Raises AdapterError."""
-        fetched = self._fetched = await self._fetch()
+        fetched = self.fetched = await self._fetch()
         start, stop = self.position, self.stop
         for batch in fetched.visible:
             is_whole = start <= batch.base_offset and batch.last_offset < stop and batch.records != LEGACY

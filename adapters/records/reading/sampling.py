@@ -109,7 +109,7 @@ class KeySampler:
     def _observe_batches(self, point: _SamplePoint, data: bytes, batches: Sequence[RecordBatch]) -> None:
         """Pass a limited number of keys from the fetched batches to the learner."""
         self._context.measure_batches(batches)
-        self._context._sample_formats(data, batches)
+        self._context.sample_formats(data, batches)
         remaining = self._keys_per_end
         for batch in reversed(batches) if point.is_tail else batches:
             self._records += max(1, batch.records)

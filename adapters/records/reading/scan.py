@@ -96,11 +96,11 @@ class ScanJob:
         size = self.batches[-1].end - self.batches[0].start
         if _is_parsing_faster(wanted, size, sum(batch.records for batch in self.batches)):
             return False
-        return all(self._get_search(needles).is_in_none for needles in wanted.needle_sets) and not any(
+        return all(self.get_search(needles).is_in_none for needles in wanted.needle_sets) and not any(
             _needs_decoding(self.data, batch, None, wanted) for batch in self.batches
         )
 
-    def _get_search(self, needles: tuple[bytes, ...]) -> _NeedleSearch:
+    def get_search(self, needles: tuple[bytes, ...]) -> _NeedleSearch:
         """Return the cached byte search for these needles, creating it on first use."""
         search = self._searches.get(needles)
         if search is None:
@@ -241,7 +241,7 @@ def _may_match(job: ScanJob, batch: RecordBatch, record_filter: Filter, body: by
             all(find_last(body, needle, 0, len(body)) >= 0 for needle in needles)
             for needles in record_filter.needle_sets
         )
-    return any(job._get_search(needles).may_be_in(batch) for needles in record_filter.needle_sets)
+    return any(job.get_search(needles).may_be_in(batch) for needles in record_filter.needle_sets)
 
 
 def _needs_decoding(data: bytes, batch: RecordBatch, body: bytes | None, record_filter: Filter) -> bool:

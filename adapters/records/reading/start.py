@@ -321,7 +321,7 @@ def make_filter_adapter(
     def report_undecoded(message: str) -> None:
         """Add a note, and mark the search as inconclusive unless the value was simply not JSON."""
         run.has_undecoded |= message != NO_JSON
-        run._note_for_filter(message)
+        run.note_for_filter(message)
 
     masks, matcher = Masks(target.mask_rules), DisplayMatcher
     if target.visitor_masks is not None and target.mask_rules:
@@ -330,7 +330,7 @@ def make_filter_adapter(
         masks, matcher = target.visitor_masks(target.mask_rules), VisitorMatcher
     # An example key is shown in the format that it has, even if the user stated another.
     decoder = Decoder(
-        registry, masks, formats=AUTO_FORMATS, commands=target.decoder_commands, samples=run._sampler.samples
+        registry, masks, formats=AUTO_FORMATS, commands=target.decoder_commands, samples=run.sampler.samples
     )
     read_json = CachingJsonReader(None, report_undecoded)
     return lambda wanted: (
@@ -341,9 +341,9 @@ def make_filter_adapter(
             NO_TEXT_DECODERS,
             commands,
             is_exhaustive=run.spec.reads_all_partitions,
-            _detects_keys=run.spec._detects_keys,
-            _decoder=decoder,
-            _report=report_undecoded,
+            detects_keys=run.spec.detects_keys,
+            decoder=decoder,
+            report=report_undecoded,
         ).filter
     )
 

@@ -110,7 +110,7 @@ class StartLookups:
         return [
             task
             for task, lookup in self._running.items()
-            if not task.done() and not all(one._is_overdue or one.trouble for one in lookup.cursors)
+            if not task.done() and not all(one.is_overdue or one.trouble for one in lookup.cursors)
         ]
 
     def _deadline(self) -> float:
@@ -124,8 +124,8 @@ class StartLookups:
         is_unavailable = now >= self._silent_at(lookup, SILENCE_TIMEOUT_S)
         for cursor in lookup.cursors:
             if cursor.trouble is None:
-                cursor._is_overdue |= is_overdue
-                cursor._is_start_late |= is_late  # A late handshake does not make its offsets timely.
+                cursor.is_overdue |= is_overdue
+                cursor.is_start_late |= is_late  # A late handshake does not make its offsets timely.
                 if is_unavailable:
                     cursor.trouble = f"broker {lookup.leader} is not responding"
                     self._context.is_dirty = True

@@ -52,7 +52,7 @@ async def _load_part(
     schema = decoder.writer_schema(record, part)
     reading = decoder.read_part(record, part)
     if schema is None or not reading.is_by_schema:
-        is_number = decoder._sampled_form(data, record.topic, part, record.headers) is not None
+        is_number = decoder.sampled_form(data, record.topic, part, record.headers) is not None
         if schema is None and (is_number or detect_writer_schema(data, part, record.headers) is None):
             return schemaless_part(data, has_lines=has_lines)
         return read_only_part(

@@ -38,7 +38,7 @@ class SearchContext(TailContext):
             topic = TailContext(
                 replace(self.spec, topic=name, max_records=None),
                 RecordBuffer(0, None),
-                sampler=FormatSampler(name, self._sampler.samples),
+                sampler=FormatSampler(name, self.sampler.samples),
             )
             if self.spec.delivery is not Delivery.BY_TIME:
                 topic.receiver = self.receiver

@@ -46,4 +46,4 @@ def test_merge_is_a_stable_sort_at_any_density(per_ms):
 
 def test_merged_records_retain_no_tracked_object_per_record():
     merged = merge(Record("t", n % 2, n, 1_000 + n, KIND, b"k", b"v") for n in range(100))
-    assert not any(gc.is_tracked(field) for row in merged._raws.rows() for field in row)
+    assert not any(gc.is_tracked(field) for row in merged.raws.rows() for field in row)

@@ -98,7 +98,7 @@ async def run_everything(root: Path, on_stalled: Callable[[], object]) -> None:
 
 def _exports(stall: Any) -> list[Coroutine[Any, Any, str]]:
     anything: Any = SimpleNamespace(
-        formats=None, _samples={}, for_whole_records=lambda: anything, prepare=stall
+        formats=None, samples={}, for_whole_records=lambda: anything, prepare=stall
     )
     vars(table_file).update(BUDGET_S=-1, table_lines=lambda *_: ["row"])
     vars(export_matches).update(create_decoder=lambda *_: anything, _write_matches=stall)

@@ -242,7 +242,7 @@ def build_tail_spec(
         bytes_per_s=bytes_per_s or (DEFAULT_BYTES_PER_S if follows else None),
         isolation=Isolation(isolation),
         formats=RecordFormats(DataFormat(key_format), DataFormat(value_format)),
-        _detects_keys=detects_keys,
+        detects_keys=detects_keys,
     )
 
 

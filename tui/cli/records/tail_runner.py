@@ -122,11 +122,11 @@ class SearchProgress:
             await asyncio.sleep(_POLL_INTERVAL_S)
             if reading.state.spec.follows:
                 for message in notes.take(reading.view, asyncio.get_running_loop().time()):
-                    self._report(message)
+                    self.report(message)
             if self._is_enabled:
                 self.update(reading.view)
 
-    def _report(self, message: str) -> None:
+    def report(self, message: str) -> None:
         if self._as_json:
             write_error(json.dumps({"note": message, "time": iso_utc(time.time_ns() // 1_000_000)}) + "\n")
         else:
@@ -164,7 +164,7 @@ async def tail_topic(
     engine: ActiveTail | None = None
     output, columns = AsyncStdout(), tail_text.MultiTopicColumns() if is_search else None
     progress = SearchProgress(is_wanted=not as_json, as_json=as_json)
-    target = await settle_masks(brokers, spec.topic, progress._report)
+    target = await settle_masks(brokers, spec.topic, progress.report)
     decoder = _create_decoder(target, spec.topic, _output_formats(spec, fields, as_json=as_json))
     line = _record_formatter(decoder, columns, as_json=as_json, key_form=key_form)
     printer = _RecordPrinter(output, line, decoder).with_fields(fields, as_json=as_json, as_csv=as_csv)
@@ -323,7 +323,7 @@ def _record_formatter(
 
 def _output_formats(spec: TailSpec, fields: Sequence[RecordField], *, as_json: bool) -> RecordFormats:
     """Return the formats to print in. Scripts rely on a key format such as hex not to change a record's JSON."""
-    if spec._detects_keys and not as_json and sys.stdout.isatty():
+    if spec.detects_keys and not as_json and sys.stdout.isatty():
         return replace(spec.formats, key=DataFormat.AUTO)
     is_record_json = as_json and not fields and spec.query.count_by is None
     is_key_only = spec.formats.key.name in KeyFormat.__members__ and spec.formats.value is DataFormat.TEXT
@@ -374,7 +374,7 @@ class _RecordPrinter:
     def use_samples(self, read: TailContext) -> None:
         """Decode records with the samples that the filter uses."""
         if self._decoder is not None:
-            self._decoder._samples = read._sampler.samples
+            self._decoder.samples = read.sampler.samples
 
     async def finish(self, view: TailSnapshot) -> None:
         """Print the CSV header of an empty result."""

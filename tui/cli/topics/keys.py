@@ -67,7 +67,7 @@ async def show_keys(
     stats = await _sample(
         brokers, name, SampleLimits(records, seconds=TIMEOUTS_PER_SAMPLE * target.timeout_s)
     )
-    decoder._samples = sample_records(name, [key.record for key in stats.keys])
+    decoder.samples = sample_records(name, [key.record for key in stats.keys])
     await decoder.prepare(key.record for key in stats.keys[:top])
     keys = [ListedKey(key, decoder.read_part(key.record, RecordPart.KEY)) for key in stats.keys[:top]]
     if as_json:

@@ -126,7 +126,7 @@ def _visible_differences(letter: DeadLetter, original: Record, decoder: Decoder)
     """Return the parts that differ, except those that are masked for a web visitor."""
     record = letter.record
     withheld = {
-        str(part) for part in RecordPart if is_withheld(decoder._masks, record.topic, part, record.headers)
+        str(part) for part in RecordPart if is_withheld(decoder.masks, record.topic, part, record.headers)
     }
     return [part for part in differing_parts(letter, original) if part not in withheld]
 

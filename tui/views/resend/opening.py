@@ -34,7 +34,7 @@ async def send_again(app: DialogHost, chosen: Selection) -> None:
     except AdapterError as error:
         app.refuse(str(error))
         return
-    url, decoder = settings.schema_registry, create_decoder(settings, lambda: None, samples=selected._samples)
+    url, decoder = settings.schema_registry, create_decoder(settings, lambda: None, samples=selected.samples)
     registry = RegistryClient(url, PREFETCH_TIMEOUT_S, settings.via, settings.registry_trust) if url else None
     form = ResendForm(app.state, await create_resend_draft(record, decoder, registry), decoder)
     if await app.push_screen_wait(form) is not None:

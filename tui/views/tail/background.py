@@ -74,7 +74,7 @@ class TailSummary:
         warnings = tuple(note for note in notes if note[0].tone is Tone.WARN)[:1]
         if snapshot is None:
             return warnings
-        window, self._decoder._samples = snapshot.window, snapshot._samples
+        window, self._decoder.samples = snapshot.window, snapshot.samples
         records = window.between(window.end - (rows - len(warnings)), window.end)
         if not records:
             opening = self._state.key("tail") if can_open else f"{self._state.key('tail-here')} on the topic"

@@ -77,7 +77,7 @@ async def export_matches(state: ConsoleState, spec: TailSpec, view: TailSnapshot
 async def _export(
     path: Path, settings: ConsoleSettings, spec: TailSpec, view: TailSnapshot, cluster: TailedCluster | None
 ) -> str:
-    decoder = create_decoder(settings, lambda: None, spec.formats, samples=view._samples).for_whole_records()
+    decoder = create_decoder(settings, lambda: None, spec.formats, samples=view.samples).for_whole_records()
     with _new_export(path) as file:
         writer = _RecordWriter(file, decoder, as_csv=path.suffix == ".csv")
         reason = await _write_matches(writer, cluster, spec, view)

@@ -112,8 +112,8 @@ class RecordList:
         """Show the records of a tail snapshot, reusing the formatted lines if the filter and layout are unchanged."""
         window, lines = view.window, self._lines
         formatter = self.look or self._reset_formatter()
-        layout = formatter.layout if self._decoder._samples == view._samples else None
-        self._decoder._samples = view._samples
+        layout = formatter.layout if self._decoder.samples == view.samples else None
+        self._decoder.samples = view.samples
         formatter.widen(window.between(window.end - max(1, lines.size.height), window.end))
         if isinstance(formatter, SearchLineFormatter):
             formatter.widen_topic_column(view)

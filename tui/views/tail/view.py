@@ -260,7 +260,7 @@ class TailView(View):
         except ValueError as error:
             self._filter_error = str(error)
             return None
-        refusal = key_refusal(self.decoder._masks, topic or self._topic)
+        refusal = key_refusal(self.decoder.masks, topic or self._topic)
         self._filter_error = refusal if refusal and searches_keys(record_filter) else ""
         return None if self._filter_error else record_filter
 
@@ -493,7 +493,7 @@ class TailView(View):
 
     def _toggle_latest_per_key(self, spec: TailSpec) -> None:
         is_on = not spec.query.latest_per_key
-        if is_on and (refusal := key_refusal(self.decoder._masks, spec.topic)):
+        if is_on and (refusal := key_refusal(self.decoder.masks, spec.topic)):
             raise CommandError(refusal)
         if not self._has_chosen_start:
             spec = replace(spec, start=EARLIEST if is_on else default_start(spec.filter, spec.topic))
@@ -573,7 +573,7 @@ class TailView(View):
         """Return the selected record and its topic, or only the topic if no record is selected."""
         record = self._command_record or self._selected_record()
         if record is not None:
-            return Selection((record.topic,), resource=SelectedRecord(record, self.decoder._samples))
+            return Selection((record.topic,), resource=SelectedRecord(record, self.decoder.samples))
         is_read = self._tail is not None and self._tail.state in (TailState.WAITING, TailState.ENDED)
         return replace(super().current_selection(), listed="" if is_read else SelectedRecord.kind)
 

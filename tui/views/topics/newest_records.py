@@ -125,7 +125,7 @@ class NewestRecords:
         from ktui._tui.views.tail.read_options import create_decoder
 
         self._decoder = self._decoder or create_decoder(self._state.settings, self._changed, AUTO_FORMATS)
-        self._decoder._samples = sample_records(result.records[0].topic, result.records)
+        self._decoder.samples = sample_records(result.records[0].topic, result.records)
         formatter = TailLineFormatter(
             self._decoder, self._state.times, width - len(_INDENT.text), self._state.now()
         )

@@ -88,8 +88,8 @@ async def fetched_records(
     reader = _single_link_reader(link, topic, partition, read_committed=reads_committed)
     stream = RecordStream(reader, partition, range(first, end), fetch_bytes=most_bytes)
     records = await stream.read()
-    if stream._fetched is not None and any(damage.is_structural for damage in stream._fetched.damage):
-        stream._require_intact()
+    if stream.fetched is not None and any(damage.is_structural for damage in stream.fetched.damage):
+        stream.require_intact()
     return records, end if stream.is_done else stream.position
 
 

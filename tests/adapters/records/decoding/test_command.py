@@ -146,7 +146,7 @@ threading.Thread(target=lambda: [lines.put(line) for line in sys.stdin], daemon=
 def decode_batches(target: ConnectionConfig, *batches: str) -> tuple[list[str | None], str | None]:
     """Decode each character as a value. Return the outputs of the last batch, and the failure."""
     process = command.shared_process(target.decoder_commands[0])
-    outputs = [process._decode_batch(map(str.encode, batch)) for batch in batches]
+    outputs = [process.decode_batch(map(str.encode, batch)) for batch in batches]
     return list(outputs[-1].values()), process.failure(quotes_stderr=True)
 
 

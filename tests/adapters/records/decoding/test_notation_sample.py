@@ -20,7 +20,7 @@ WINDOW = struct.pack(">q", 1_790_000_040_000)
 def readings(keys, *, is_sampled=True):
     decoder = Decoder(formats=AUTO_FORMATS)
     if is_sampled:
-        decoder._samples = sample_records("orders", [record(n, key) for n, key in enumerate(keys)])
+        decoder.samples = sample_records("orders", [record(n, key) for n, key in enumerate(keys)])
     found = (decoder.read(key, "orders", RecordPart.KEY) for key in keys)
     return [each.inner or each for each in found]
 

@@ -45,7 +45,7 @@ async def run_search(topic, registry, text, option="--key", *, in_console=False)
 
 def printed(key, run):
     decoder = Decoder(formats=AUTO_FORMATS)
-    decoder._samples = getattr(run.view(), "_samples", {})
+    decoder.samples = getattr(run.view(), "samples", {})
     return safe(decoder.read(key, "orders", RecordPart.KEY).text)
 
 

@@ -245,7 +245,7 @@ async def test_text_search_decodes_only_the_keys_that_could_match(
     text: str, write: Callable[[int], bytes]
 ) -> None:
     records = [record(n, write(1000 + n), b"v") for n in range(40)]
-    with patch.object(Decoder, "_decode", autospec=True, side_effect=Decoder._decode) as decode:
+    with patch.object(Decoder, "decode", autospec=True, side_effect=Decoder.decode) as decode:
         assert offsets(await search(text, records)) == [7]
     assert decode.call_count <= 2
 

@@ -143,7 +143,7 @@ async def test_every_printed_form_of_a_key_finds_exactly_its_records_and_masks_h
     ids = [TYPES[kind][1](chance) for _ in range(12)] * 2
     records = [record(n, write({"id": each, **rest}) + wrapper, b"v") for n, each in enumerate(ids)]
     decoder = Decoder(registry)
-    decoder._samples = (await search_with(TailSpec("orders"), records, None, registry)).view()._samples
+    decoder.samples = (await search_with(TailSpec("orders"), records, None, registry)).view().samples
     for one in chance.sample(records, 2):
         wanted = ids[one.offset]
         known = json.dumps({**rest, "id": wanted}, default=str) if rest else str(wanted)

@@ -91,7 +91,7 @@ async def test_eight_bytes_are_read_in_the_format_that_explains_their_neighbors(
 ) -> None:
     records = [record(n, data, data) for n, (data, _) in enumerate(HISTORIES[name])]
     decoder = Decoder(registry, formats=AUTO_FORMATS)
-    decoder._samples = (await search_with(TailSpec("orders"), records, None, registry)).view()._samples
+    decoder.samples = (await search_with(TailSpec("orders"), records, None, registry)).view().samples
     await decoder.prepare(records)
     for part in RecordPart:
         shown = [decoder.read_part(each, part) for each in records]

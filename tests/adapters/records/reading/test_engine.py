@@ -90,7 +90,7 @@ async def test_reading_the_last_n_records_of_a_log_with_gaps_always_includes_the
     for _ in range(1_000):
         log.append([(None, b"v")])
         log.append_gap(1)
-    monkeypatch.setattr(nearby, "_FETCH_BYTES", records_per_response * len(log.batches[0].data))
+    monkeypatch.setattr(nearby, "FETCH_BYTES", records_per_response * len(log.batches[0].data))
     reader = PartitionReader(cluster.client, cluster.topic("t"), read_committed=True)
     found = await nearby.NearbyRecords(reader, 0).last(range(2_000), 300)
     assert [record.offset for record in found] == list(range(2_000 - 2 * count, 2_000, 2))

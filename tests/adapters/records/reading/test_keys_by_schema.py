@@ -172,7 +172,7 @@ def test_numeric_format_is_suggested_only_for_a_key_with_the_size_of_a_number(
     key: bytes, has_hint: bool
 ) -> None:
     notes: list[str] = []
-    reader = PartReader("t", RecordPart.KEY, DataFormat.TEXT, CommandReader(), None, _report=notes.append)
+    reader = PartReader("t", RecordPart.KEY, DataFormat.TEXT, CommandReader(), None, report=notes.append)
     reader.read(Record("t", 0, 0, -1, TimestampType.NONE, key, None))
     assert KEYS_AS_BYTES in notes
     assert any("key:int64" in note for note in notes) is has_hint

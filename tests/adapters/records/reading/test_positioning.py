@@ -26,7 +26,7 @@ class OldTopic:
     async def offsets(self, leaders: dict[int, int], at: Any, **_: Any) -> dict[int, Any]:
         return dict.fromkeys(leaders, 7)
 
-    async def _records_at_time(self, leaders: dict[int, int], *_: Any) -> dict[int, Any]:
+    async def records_at_time(self, leaders: dict[int, int], *_: Any) -> dict[int, Any]:
         return dict.fromkeys(leaders, error_for_code(ErrorCode.UNSUPPORTED_FOR_MESSAGE_FORMAT, needs=""))
 
 

@@ -126,6 +126,6 @@ def test_remaining_search_time_is_estimated_from_the_bandwidth_limit_until_a_rat
 async def test_recreated_topic_discards_only_its_own_format_samples() -> None:
     run = search()
     for topic in run.topics.values():
-        topic._sampler.observe([record(key=(7).to_bytes(8))])
+        topic.sampler.observe([record(key=(7).to_bytes(8))])
     run.topics["a"].clear_topic_state()
-    assert {name for name, _ in run.view()._samples} == {"b", "c"}
+    assert {name for name, _ in run.view().samples} == {"b", "c"}

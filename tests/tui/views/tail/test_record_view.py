@@ -130,7 +130,7 @@ async def test_failed_schema_lookup_can_be_retried_from_the_record_page(tails: T
             await open_record(ui, tails.last, record(17, value=framed(7, b'{"id":1}')))
             await ui.until(lambda: "schema 7 is not in the registry" in ui.text)
             stub.add(7, {}, "JSON")
-            screen_of(ui).decoder._registry = SchemaRegistry(stub.url)
+            screen_of(ui).decoder.registry = SchemaRegistry(stub.url)
             await ui.press("a")
             await ui.until(lambda: '"id": 1' in ui.text)
 

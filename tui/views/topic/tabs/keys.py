@@ -93,7 +93,7 @@ class KeysTab(TopicTab):
 
         stats = None if self._sampling is None else self._sampling.reader.value
         headers = tuple(header for key in (stats.keys if stats else ()) for header in key.record.headers)
-        return key_refusal(self._decoder._masks, self.topic_name, headers)
+        return key_refusal(self._decoder.masks, self.topic_name, headers)
 
     def _schema_loaded(self) -> None:
         """Decode the keys again, because a schema may change how they look."""
@@ -136,7 +136,7 @@ class KeysTab(TopicTab):
         if (stats := self._stats) is not None and stats is not self._listed:
             from ktui._adapters.records.decoding.format_sample import sample_records
 
-            self._decoder._samples = sample_records(topic.name, [key.record for key in stats.keys])
+            self._decoder.samples = sample_records(topic.name, [key.record for key in stats.keys])
             self._listed, self._model = (
                 stats,
                 TupleModel(key_rows.rows(stats.keys[:LISTED_KEYS], self._decoder)),
