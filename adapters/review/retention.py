@@ -49,7 +49,7 @@ def find_retention_problems(facts: TopicFacts, cluster: ClusterFacts) -> Iterato
         yield from _find_growth(facts, cluster, config)
 
 
-def _find_future_records(facts: TopicFacts, cluster: ClusterFacts) -> Iterator[Finding]:
+def find_future_records(facts: TopicFacts, cluster: ClusterFacts) -> Iterator[Finding]:
     """Yield only the finding for future timestamps, which holds even if other searches failed."""
     if facts.starts and (future := _future_records(facts, cluster)):
         yield _future_finding(facts, cluster, future)

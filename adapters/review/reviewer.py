@@ -37,7 +37,7 @@ from ktui._adapters.review.model import (
 )
 from ktui._adapters.review.names import is_managed
 from ktui._adapters.review.offsets import OffsetReader
-from ktui._adapters.review.retention import _find_future_records, find_retention_problems
+from ktui._adapters.review.retention import find_future_records, find_retention_problems
 from ktui._adapters.review.skew import find_skew
 from ktui._adapters.review.skew_causes import with_skew_causes
 from ktui._adapters.review.storage import check_hidden_topics, read_configs, read_sizes
@@ -192,7 +192,7 @@ def judge_topics(topics: Iterable[TopicFacts], cluster: ClusterFacts) -> Steps[l
     findings: list[Finding] = []
     pace = StepTimer()
     for facts in topics:
-        for rule in _RULES if facts.error is None else (_find_future_records,):
+        for rule in _RULES if facts.error is None else (find_future_records,):
             findings += rule(facts, cluster)
         if (reason := facts.error or facts.config_error) is not None:
             footprint = facts.footprint(cluster.sizes)
