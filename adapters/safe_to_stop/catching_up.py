@@ -90,11 +90,11 @@ def _awaited_replicas(
 
 
 def with_catch_up_estimates(
-    judgement: StopAssessment, before: ReplicaGaps | None, now: ReplicaGaps
+    assessment: StopAssessment, before: ReplicaGaps | None, now: ReplicaGaps
 ) -> StopAssessment:
     """Return the verdicts with an estimated wait on each block, extrapolated from two measurements."""
     if before is None:
-        return judgement
+        return assessment
 
     def with_time(reason: UnsafeReason) -> UnsafeReason:
         seconds = _estimate_wait_s(reason, before, now)
@@ -103,7 +103,7 @@ def with_catch_up_estimates(
     def of(verdict: StopVerdict) -> StopVerdict:
         return replace(verdict, blocks=tuple(map(with_time, verdict.blocks)))
 
-    return replace(judgement, verdicts=tuple(map(of, judgement.verdicts)))
+    return replace(assessment, verdicts=tuple(map(of, assessment.verdicts)))
 
 
 def _estimate_wait_s(reason: UnsafeReason, before: ReplicaGaps, now: ReplicaGaps) -> float | None:

@@ -55,16 +55,16 @@ async def fetch_eligible_replicas(
 
 
 def with_eligible(
-    judgement: StopAssessment, eligible: EligibleReplicas, answering: Collection[int]
+    assessment: StopAssessment, eligible: EligibleReplicas, responsive: Collection[int]
 ) -> StopAssessment:
     """Downgrade "offline" blocks to "refuses writes" for partitions where an eligible leader replica can take over.
 
     Writes are still rejected, because the ISR was already below the minimum.
     """
     if not eligible:
-        return judgement
-    together = frozenset(verdict.id for verdict in judgement.verdicts) if judgement.are_together else None
-    responding = frozenset(answering)
+        return assessment
+    together = frozenset(verdict.id for verdict in assessment.verdicts) if assessment.are_together else None
+    responding = frozenset(responsive)
 
     def spared(verdict: StopVerdict) -> StopVerdict:
         remaining = responding - (frozenset((verdict.id,)) if together is None else together)
@@ -73,7 +73,7 @@ def with_eligible(
         )
         return replace(verdict, blocks=blocks)
 
-    return replace(judgement, verdicts=tuple(map(spared, judgement.verdicts)))
+    return replace(assessment, verdicts=tuple(map(spared, assessment.verdicts)))
 
 
 def _split_offline_reason(

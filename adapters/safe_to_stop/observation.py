@@ -29,20 +29,22 @@ _OUT_OF_SYNC_KINDS: Final = (
 
 
 def node_statuses(
-    snapshot: ClusterSnapshot, judgement: StopAssessment | None = None, away: Mapping[int, int] | None = None
+    snapshot: ClusterSnapshot,
+    assessment: StopAssessment | None = None,
+    absent: Mapping[int, int] | None = None,
 ) -> Iterator[RestartNodeState]:
     """Yield the current state of each broker and dedicated controller.
 
-    Without `judgement`, `may_stop` is unknown. `away` holds the result of `count_displaced_leaders`, if it was
+    Without `assessment`, `may_stop` is unknown. `absent` holds the result of `count_displaced_leaders`, if it was
     computed.
     """
     active = None if snapshot.controller is None else snapshot.controller.id
     if snapshot.quorum is not None:
         active = snapshot.quorum.leader_id
-    silent = frozenset(_unresponsive_brokers(judgement))
+    silent = frozenset(_unresponsive_brokers(assessment))
 
     def may_stop(id: int) -> bool | None:
-        verdict = None if judgement is None else judgement.verdict_for(id)
+        verdict = None if assessment is None else assessment.verdict_for(id)
         return None if verdict is None else verdict.may_stop
 
     for broker in snapshot.brokers:
@@ -56,7 +58,7 @@ def node_statuses(
             since=broker.since,
             copies=share.replicas,
             behind=share.replicas - share.in_sync,
-            leaders_away=None if away is None else away.get(broker.id, 0),
+            leaders_away=None if absent is None else absent.get(broker.id, 0),
             is_only_silent=is_up and broker.id in silent,
             epoch=broker.epoch,
         )

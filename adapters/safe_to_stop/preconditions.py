@@ -56,13 +56,13 @@ def uses_zookeeper(snapshot: ClusterSnapshot) -> bool:
 def check_cluster(
     snapshot: ClusterSnapshot,
     controllers: ControllerQuorum,
-    answering: Collection[int],
+    responding: Collection[int],
     evidence: ProbeResults | None,
 ) -> Mapping[Precondition, Blocks]:
     """Check what every stop needs: complete metadata, and a control plane that can move leaders."""
     checks = {
         Precondition.METADATA: _check_metadata(snapshot),
-        Precondition.CONTROLLER: _check_controller(snapshot, controllers, answering),
+        Precondition.CONTROLLER: _check_controller(snapshot, controllers, responding),
     }
     if uses_zookeeper(snapshot):
         checks[Precondition.ZOOKEEPER] = _check_zookeeper(snapshot, evidence)

@@ -74,7 +74,7 @@ class NodeRestart:
     """The highest number of out-of-sync replicas since the node came back."""
     before_silence: NodeRestart | None = None
     """The node's progress before it stopped responding. Silence alone does not count as a restart."""
-    _old_epoch: int | None = None
+    old_epoch: int | None = None
     """The broker epoch from when the node was last pending."""
 
     def remaining_s(self, now: float) -> float | None:
@@ -88,12 +88,12 @@ class NodeRestart:
         """Return the node's progress after a new observation, in a rolling restart that began at `began_at`."""
         if self.stage is RestartStage.LEFT_OUT:
             return replace(self, node=node)
-        old_epoch = self.node.epoch if self.stage is RestartStage.TO_GO else self._old_epoch
+        old_epoch = self.node.epoch if self.stage is RestartStage.TO_GO else self.old_epoch
         if not node.is_up:
             away = (
                 self
                 if self.stage is RestartStage.AWAY
-                else NodeRestart(node, RestartStage.AWAY, now, before_silence=self, _old_epoch=old_epoch)
+                else NodeRestart(node, RestartStage.AWAY, now, before_silence=self, old_epoch=old_epoch)
             )
             return replace(
                 away, node=node, before_silence=away.before_silence if node.is_only_silent else None
@@ -112,7 +112,7 @@ class NodeRestart:
                 now,
                 back_at=now,
                 behind_then=node.behind,
-                _old_epoch=old_epoch,
+                old_epoch=old_epoch,
             )
         if self.stage not in _IN_PROGRESS_STAGES:
             return replace(self, node=node)
@@ -131,7 +131,7 @@ class NodeRestart:
             return RestartStage.CATCHING_UP
         if node.leaders_away != 0:
             return RestartStage.LEADERS_AWAY
-        is_same_process = node.epoch is not None and node.epoch == self._old_epoch
+        is_same_process = node.epoch is not None and node.epoch == self.old_epoch
         return RestartStage.TO_GO if is_same_process else RestartStage.DONE
 
 
@@ -185,7 +185,7 @@ class RollingRestart:
                 for turn in updated.in_stages(RestartStage.DONE)
             }
             requeued |= {
-                turn.node.id: replace(turn, _old_epoch=before.node.epoch)
+                turn.node.id: replace(turn, old_epoch=before.node.epoch)
                 for turn in updated.waits_for
                 if (before := self.turns.get(turn.node.id))
             }

@@ -161,17 +161,17 @@ class StopCheck:
         The quorum is read last, because a hanging broker makes all earlier responses stale. The computation
         runs in a thread.
         """
-        snapshot, answering, visible = await self._read_agreed_metadata()
-        advertised = {broker: address for broker in answering if (address := self._pool.address_of(broker))}
+        snapshot, responding, visible = await self._read_agreed_metadata()
+        advertised = {broker: address for broker in responding if (address := self._pool.address_of(broker))}
         shared = await find_shared_addresses(self._pool, advertised)
         # Another broker has responded in their place.
-        answering = answering.difference(*(each.unreachable for each in shared))
-        evidence = await self._probes.collect(snapshot, answering, visible)
+        responding = responding.difference(*(each.unreachable for each in shared))
+        evidence = await self._probes.collect(snapshot, responding, visible)
         if evidence.is_migrating:
             snapshot = replace(snapshot, mode=Mode.MIGRATING)
         snapshot, refusal = await self._with_quorum(snapshot)
         assessment = await asyncio.to_thread(
-            assess_stop, snapshot, self._nodes, answering=answering, margin=self._margin, evidence=evidence
+            assess_stop, snapshot, self._nodes, responding=responding, margin=self._margin, evidence=evidence
         )
         for each in shared:
             assessment = _with_shared_address(assessment, each)
@@ -184,7 +184,7 @@ class StopCheck:
             self._gaps = None
             return assessment
         eligible = await fetch_eligible_replicas(self._pool, assessment, self._timeout_s)
-        assessment = await asyncio.to_thread(with_eligible, assessment, eligible, answering)
+        assessment = await asyncio.to_thread(with_eligible, assessment, eligible, responding)
         before, self._gaps = (
             self._gaps,
             await measure_replica_gaps(self._pool, snapshot, assessment, self._timeout_s),
@@ -210,13 +210,13 @@ class StopCheck:
 
         up = [broker.id for broker in snapshot.brokers if broker.state is BrokerState.UP]
         results = await asyncio.gather(*map(ask, up))
-        answering = frozenset(
+        responding = frozenset(
             broker for broker, has_responded in zip(up, results, strict=True) if has_responded
         )
-        if not answering:
+        if not responding:
             raise NoResponseError("no broker is responding")
         topics = await asyncio.to_thread(consensus.apply_to, snapshot.topics)
-        return replace(snapshot, topics=topics), answering, consensus.names
+        return replace(snapshot, topics=topics), responding, consensus.names
 
     async def _with_quorum(self, snapshot: ClusterSnapshot) -> tuple[ClusterSnapshot, str | None]:
         """Return the snapshot with the current quorum, and the reason if brokers will never describe it."""
