@@ -66,7 +66,7 @@ from ktui._adapters.sandbox.spec import (
 )
 from ktui._adapters.sandbox.state import Node, SandboxState, load_state, save_state
 from ktui._adapters.sandbox.storage import (
-    _empty_storage,
+    empty_storage,
     format_migrating_controller,
     format_storage,
     read_stored_cluster_id,
@@ -207,7 +207,7 @@ class Sandbox:
             port = claim_ports(self._data_dir, 1, keeps=True)[0] if changes_port else node.port
             node = replace(node, port=port, directory_id=new_id() if state.uses_kraft(node) else "")
             self._save_node(node)
-            _empty_storage(self._data_dir, state, node)
+            empty_storage(self._data_dir, state, node)
 
     def migrate(self, *, skipping: Collection[str] = ()) -> SandboxStatus:
         """Start migrating a running ZooKeeper cluster to KRaft: add a controller and restart each broker.
@@ -466,7 +466,7 @@ class Sandbox:
                     data_dir=self._data_dir,
                     progress=self._progress,
                     start_again=lambda server: start(server.node),
-                    _lacks_quorum=_lacks_quorum(self._require_state(), nodes),
+                    lacks_quorum=_lacks_quorum(self._require_state(), nodes),
                 )
         except BaseException:
             self._roll_back_start(started)

@@ -15,7 +15,7 @@ from typing import Final
 import platformdirs
 
 from ktui._adapters.sandbox.errors import SandboxError
-from ktui._adapters.sandbox.listeners import FOLDER as SECURITY_FOLDER
+from ktui._adapters.sandbox.listeners import DIRECTORY as SECURITY_FOLDER
 from ktui._adapters.sandbox.listeners import LISTENERS
 from ktui._adapters.sandbox.releases import has_dynamic_quorum, resolve_version
 from ktui._adapters.sandbox.spec import HOST, MAX_NODES, Role, SandboxMode, SandboxSpec

@@ -14,7 +14,7 @@ ADMIN: Final = "admin"
 """The name of the super user. Unauthenticated clients are super users too."""
 GUEST: Final = "guest"
 """The name of a user who has no permissions except those that ACLs grant."""
-FOLDER: Final = "security"
+DIRECTORY: Final = "security"
 SESSION_MS: Final = 3_000
 MECHANISMS: Final = ("PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512", "OAUTHBEARER")
 
@@ -80,7 +80,7 @@ def listener_settings(data_dir: Path, state: SandboxState, passwords: Mapping[st
     """Return a broker's TLS and SASL properties, without `listeners` and the security protocol map."""
     if state.security is SandboxSecurity.PLAINTEXT:
         return {}
-    security_dir = data_dir / FOLDER
+    security_dir = data_dir / DIRECTORY
     settings = {
         "ssl.keystore.type": "PEM",
         "ssl.truststore.type": "PEM",

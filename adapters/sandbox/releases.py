@@ -37,12 +37,14 @@ _MIN_SECURED_VERSIONS: Final = {SandboxMode.ZOOKEEPER: (3, 3), SandboxMode.KRAFT
 """
 
 
-def exact_version(asked: str) -> str:
+def exact_version(requested: str) -> str:
     """Resolve a version such as `2.4` to the available patch release. Raises SandboxError if there is none."""
     for version in VERSIONS:
-        if asked in (version, version.rpartition(".")[0]):
+        if requested in (version, version.rpartition(".")[0]):
             return version
-    raise SandboxError(f"Kafka {asked} is not available in the sandbox; choose one of {', '.join(VERSIONS)}")
+    raise SandboxError(
+        f"Kafka {requested} is not available in the sandbox; choose one of {', '.join(VERSIONS)}"
+    )
 
 
 def resolve_version(spec: SandboxSpec) -> str:

@@ -83,11 +83,11 @@ def wait_until_serving(
     data_dir: Path,
     progress: Progress,
     start_again: Callable[[StartedServer], StartedServer],
-    _lacks_quorum: bool = False,
+    lacks_quorum: bool = False,
 ) -> None:
     """Wait until every server is ready, and every broker among them knows all of `brokers`.
 
-    With `_lacks_quorum`, no broker can get ready, so only the controller of a combined node is awaited.
+    With `lacks_quorum`, no broker can get ready, so only the controller of a combined node is awaited.
     Raises `NodeFailedError` if a server exits or is not ready in time.
     """
     deadline = time.monotonic() + START_TIMEOUT_S
@@ -97,7 +97,7 @@ def wait_until_serving(
             if _is_ready(server.node, brokers):
                 waiting.remove(server)
                 progress(f"{server.node.name} is listening on {HOST}:{server.node.port}")
-            elif _lacks_quorum and (port := server.node.controller_port) and is_listening(port):
+            elif lacks_quorum and (port := server.node.controller_port) and is_listening(port):
                 waiting.remove(server)
                 progress(f"{server.node.name} is waiting for a quorum; restart the other nodes too")
             elif processes.process_state(server.node.process) is ProcessState.GONE:

@@ -65,7 +65,7 @@ def format_storage(runtime: Runtime, data_dir: Path, state: SandboxState) -> Non
         _write_meta_properties(data_dir, state, node)
 
 
-def _empty_storage(data_dir: Path, state: SandboxState, node: Node) -> None:
+def empty_storage(data_dir: Path, state: SandboxState, node: Node) -> None:
     """Delete a stopped node's data. A KRaft node is formatted again, without a list of voters."""
     directory = node_data_dir(data_dir, node)
     shutil.rmtree(directory)

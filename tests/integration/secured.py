@@ -15,7 +15,7 @@ from ktui._adapters.authentication.client_properties import read_security
 from ktui._adapters.client.connections.config import ConnectionConfig
 from ktui._adapters.common.addresses import parse_addresses
 from ktui._adapters.sandbox.cluster import Sandbox
-from ktui._adapters.sandbox.listeners import FOLDER
+from ktui._adapters.sandbox.listeners import DIRECTORY
 from ktui._adapters.sandbox.security.secured_files import listener_addresses, read_passwords
 from ktui._adapters.sandbox.spec import SandboxMode, SandboxSecurity, SandboxSpec
 from ktui._adapters.sandbox.state import SandboxState, load_state
@@ -72,7 +72,7 @@ class Secured:
 
     def file(self, name: str) -> Path:
         """Return the path of one of the sandbox's client files."""
-        return self.folder / FOLDER / name
+        return self.folder / DIRECTORY / name
 
     def way(self, name: str) -> Path:
         return self.file(f"{name}.properties")

@@ -49,14 +49,14 @@ def ensure_jars(jars: Sequence[LockedJar], release: str, progress: Progress) -> 
     `release` is the name used in progress messages. A lock prevents concurrent processes from downloading a jar
     twice.
     """
-    folder = jar_cache_dir()
-    if _missing_jars(jars, folder):
-        folder.mkdir(parents=True, exist_ok=True)
-        with locked(folder / ".lock"):
-            missing = _missing_jars(jars, folder)
+    directory = jar_cache_dir()
+    if _missing_jars(jars, directory):
+        directory.mkdir(parents=True, exist_ok=True)
+        with locked(directory / ".lock"):
+            missing = _missing_jars(jars, directory)
             if missing:
-                _download_jars(missing, release, folder, progress)
-    return tuple(folder / jar.path for jar in jars)
+                _download_jars(missing, release, directory, progress)
+    return tuple(directory / jar.path for jar in jars)
 
 
 def jar_cache_dir() -> Path:
@@ -75,25 +75,25 @@ def use_system_ca_bundle(environment: MutableMapping[str, str]) -> None:
         environment["REQUESTS_CA_BUNDLE"] = system_bundle
 
 
-def _missing_jars(jars: Sequence[LockedJar], folder: Path) -> list[LockedJar]:
+def _missing_jars(jars: Sequence[LockedJar], directory: Path) -> list[LockedJar]:
     """Return the jars that are absent from the cache or fail their checksum."""
-    return [jar for jar in jars if not jar.is_at(folder / jar.path)]
+    return [jar for jar in jars if not jar.is_at(directory / jar.path)]
 
 
-def _download_jars(jars: Sequence[LockedJar], release: str, folder: Path, progress: Progress) -> None:
+def _download_jars(jars: Sequence[LockedJar], release: str, directory: Path, progress: Progress) -> None:
     """Download jars into the cache concurrently, reporting progress. The first failure cancels the rest."""
     settings = _load_jgo_settings()
     use_system_ca_bundle(os.environ)
     progress(f"downloading {release}: {len(jars)} jars")
     with (
-        tempfile.TemporaryDirectory(dir=folder, prefix=".incoming-") as incoming,
+        tempfile.TemporaryDirectory(dir=directory, prefix=".incoming-") as incoming,
         ThreadPoolExecutor(_MAX_CONCURRENT_DOWNLOADS) as pool,
     ):
         tracker = _DownloadTracker(release, len(jars), progress)
         source = _JarSource(
             _create_maven_context(settings, Path(incoming), tracker), Path(settings.repo_cache)
         )
-        futures = [pool.submit(_download_jar, jar, source, folder) for jar in jars]
+        futures = [pool.submit(_download_jar, jar, source, directory) for jar in jars]
         try:
             for future in futures:
                 future.result()
@@ -102,7 +102,7 @@ def _download_jars(jars: Sequence[LockedJar], release: str, folder: Path, progre
             tracker.stop()
             for other in futures:
                 other.cancel()
-    progress(f"{release} is downloaded and verified: {folder}")
+    progress(f"{release} is downloaded and verified: {directory}")
 
 
 @frozen
@@ -110,11 +110,11 @@ class _JarSource:
     """A source of jars that tries the user's local Maven repository first, then the resolver's remote repositories."""
 
     context: Any
-    maven_folder: Path
+    maven_directory: Path
 
     def resolve(self, jar: LockedJar) -> Path:
         """Return the path of a verified copy of the jar. Raises a network error or SandboxError on failure."""
-        local_path = self.maven_folder / jar.path
+        local_path = self.maven_directory / jar.path
         if jar.is_at(local_path):
             return local_path
         artifact = (
@@ -127,7 +127,7 @@ class _JarSource:
         return path
 
 
-def _download_jar(jar: LockedJar, source: _JarSource, folder: Path) -> None:
+def _download_jar(jar: LockedJar, source: _JarSource, directory: Path) -> None:
     """Fetch and verify one jar with retries, then move it into the cache atomically."""
     for pause_s in (*_RETRY_DELAYS_S, None):
         try:
@@ -137,7 +137,7 @@ def _download_jar(jar: LockedJar, source: _JarSource, folder: Path) -> None:
                 raise SandboxError(f"cannot download {jar.coordinate}: {_first_line(error)}") from error
             time.sleep(pause_s)
             continue
-        target = folder / jar.path
+        target = directory / jar.path
         target.parent.mkdir(parents=True, exist_ok=True)
         partial = target.with_suffix(".partial")
         shutil.copyfile(path, partial)

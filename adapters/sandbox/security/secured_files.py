@@ -13,7 +13,7 @@ from pathlib import Path
 from typing import Any, Final
 
 from ktui._adapters.sandbox.errors import SandboxError
-from ktui._adapters.sandbox.listeners import ADMIN, FOLDER, GUEST, MECHANISMS, listener_ports
+from ktui._adapters.sandbox.listeners import ADMIN, DIRECTORY, GUEST, MECHANISMS, listener_ports
 from ktui._adapters.sandbox.properties import properties_text
 from ktui._adapters.sandbox.security.authority import CertificateAuthority, CertificateSpec
 from ktui._adapters.sandbox.spec import HOST, ConnectionMethod, Role, SandboxSecurity
@@ -48,7 +48,7 @@ def ensure_security_files(data_dir: Path, state: SandboxState) -> None:
 
     Raises SandboxError if the certificates cannot be created.
     """
-    directory = data_dir / FOLDER
+    directory = data_dir / DIRECTORY
     if state.security is SandboxSecurity.PLAINTEXT or (directory / _PASSWORDS_FILE).exists():
         return
     shutil.rmtree(directory, ignore_errors=True)
@@ -73,7 +73,7 @@ def read_passwords(data_dir: Path, state: SandboxState) -> dict[str, str]:
     if state.security is SandboxSecurity.PLAINTEXT:
         return {}
     try:
-        passwords: dict[str, str] = json.loads((data_dir / FOLDER / _PASSWORDS_FILE).read_bytes())
+        passwords: dict[str, str] = json.loads((data_dir / DIRECTORY / _PASSWORDS_FILE).read_bytes())
     except (OSError, ValueError) as error:
         raise SandboxError(f"the passwords of the sandbox in {data_dir} cannot be read: {error}") from error
     return passwords
@@ -84,7 +84,9 @@ def connection_methods(data_dir: Path, state: SandboxState) -> tuple[ConnectionM
     if state.security is SandboxSecurity.PLAINTEXT:
         return ()
     return tuple(
-        ConnectionMethod(name, listener_addresses(state, listener), data_dir / FOLDER / f"{name}.properties")
+        ConnectionMethod(
+            name, listener_addresses(state, listener), data_dir / DIRECTORY / f"{name}.properties"
+        )
         for name, listener in _LISTENER_BY_METHOD.items()
     )
 

@@ -15,7 +15,7 @@ import pytest
 
 from ktui._adapters.client.connections.config import ConnectionConfig
 from ktui._adapters.sandbox.cluster import Sandbox
-from ktui._adapters.sandbox.listeners import FOLDER, listener_ports
+from ktui._adapters.sandbox.listeners import DIRECTORY, listener_ports
 from ktui._adapters.sandbox.spec import HOST, Role, SandboxMode, SandboxSecurity, SandboxSpec
 from ktui._adapters.sandbox.state import Node, SandboxState
 from tests.integration.real import Real
@@ -114,7 +114,7 @@ def _targets(nodes: tuple[Node, ...], proxy: HaProxy, home: Path) -> dict[str, C
     plain = {f"{HOST}:{node.port}": (HOST, proxy.ports[node.id]) for node in nodes}
     sni = {f"{server_name(node.id)}:{_INGRESS_PORT}": (HOST, proxy.sni_port) for node in nodes}
     (properties := home / "tls.properties").write_text(
-        f"security.protocol=SSL\nssl.truststore.location={home / 'cluster' / FOLDER / 'authority.pem'}\n"
+        f"security.protocol=SSL\nssl.truststore.location={home / 'cluster' / DIRECTORY / 'authority.pem'}\n"
         "ssl.endpoint.identification.algorithm=\n"  # The sandbox's certificate covers only 127.0.0.1 and localhost.
     )
     return {

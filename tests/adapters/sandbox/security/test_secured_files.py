@@ -16,7 +16,7 @@ from ktui._adapters.authentication.tls import create_ssl_context
 from ktui._adapters.common.secret import Secret
 from ktui._adapters.sandbox.errors import SandboxError
 from ktui._adapters.sandbox.layout import new_state, ports_needed
-from ktui._adapters.sandbox.listeners import ADMIN, FOLDER, GUEST, LISTENERS
+from ktui._adapters.sandbox.listeners import ADMIN, DIRECTORY, GUEST, LISTENERS
 from ktui._adapters.sandbox.properties import server_properties
 from ktui._adapters.sandbox.security import authority
 from ktui._adapters.sandbox.security.secured_files import (
@@ -75,7 +75,7 @@ def test_each_sandbox_certificate_has_its_intended_expiry_date(
         ("client", 3650),
         ("client-expired", -2),
     ):
-        identity = TlsSettings(identity=Secret((directory / FOLDER / f"{name}.pem").read_text()))
+        identity = TlsSettings(identity=Secret((directory / DIRECTORY / f"{name}.pem").read_text()))
         create_ssl_context(identity)
         life = client_certificate_validity(identity)
         assert life is not None
@@ -84,8 +84,8 @@ def test_each_sandbox_certificate_has_its_intended_expiry_date(
 
 def test_sandbox_secret_files_are_readable_only_by_the_owner(prepared: tuple[Path, SandboxState]) -> None:
     directory, _ = prepared
-    kept = list((directory / FOLDER).iterdir())
-    assert (directory / FOLDER).stat().st_mode & 0o077 == 0
+    kept = list((directory / DIRECTORY).iterdir())
+    assert (directory / DIRECTORY).stat().st_mode & 0o077 == 0
     assert [
         path.name for path in kept if path.stat().st_mode & 0o077 and path.suffix in (".jwt", ".json", ".key")
     ] == []
