@@ -184,7 +184,7 @@ class SubjectRegistry:
         """Whether the registry is Apicurio. There, a subject without its own level reports NONE, setting NONE
         clears the level, and an invalid schema passes every compatibility check until it is registered.
         """
-        self.deletes_for_good_only = "/ccompat/v6" in self.url
+        self.deletes_only_permanently = "/ccompat/v6" in self.url
         """Whether this is Apicurio's older API, where a deleted schema cannot be fetched even by ID."""
 
     def names(self) -> tuple[str, ...]:
@@ -281,7 +281,7 @@ class SubjectRegistry:
             sorted(key for key, value in response.items() if key not in _LEVEL_KEYS and value is not None)
         )
 
-    def _alias_target(self, name: str) -> str | None:
+    def alias_target(self, name: str) -> str | None:
         """Return the subject that Confluent's registry substitutes for this one in every request, or None."""
         try:
             alias = self._client.request_object("the config", f"/config/{quote(name, safe='')}").get("alias")

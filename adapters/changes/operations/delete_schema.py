@@ -142,7 +142,7 @@ class DeleteSchemaOperation(SchemaOperation[DeleteSchema]):
                 f"{prefix}: it is already soft-deleted and can only be deleted permanently."
             )
         referrer = await best_effort(change.find_referrer(versions), within_s=context.target.timeout_s)
-        if change.registry.deletes_for_good_only and not change.for_good and referrer in (None, UNKNOWN):
+        if change.registry.deletes_only_permanently and not change.for_good and referrer in (None, UNKNOWN):
             text = (
                 f"{prefix}: this registry only supports permanent deletion (--permanent), after which records "
                 "written with the schema can no longer be decoded."
@@ -222,7 +222,7 @@ async def _check_not_an_alias(context: PlanContext, change: DeleteSchema) -> tup
 
     The guards and the confirmation would cover only the alias, while the registry deletes its target.
     """
-    read = call_registry(partial(change.registry._alias_target, change.subject))
+    read = call_registry(partial(change.registry.alias_target, change.subject))
     target = await best_effort(read, within_s=context.target.timeout_s)
     if target is UNKNOWN and change.for_good:
         text = (

@@ -114,7 +114,7 @@ class RegisterSchemaOperation(SchemaOperation[RegisterSchema]):
                 409, "INCOMPATIBLE", f"{prefix}: it violates {found.rule} compatibility: {found.reason}."
             )
         summary = "new subject" if latest is None else f"follows version {latest.number} ({found.rule})"
-        read_alias = call_registry(partial(change.registry._alias_target, change.subject))
+        read_alias = call_registry(partial(change.registry.alias_target, change.subject))
         target = unknown_to_none(await best_effort(read_alias))
         return PlanDraft(
             change,

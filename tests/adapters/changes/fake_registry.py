@@ -21,7 +21,7 @@ class FakeRegistry(SubjectRegistry):
         del self._client  # A method that is not faked must fail instead of connecting to that host.
         self.reset_for(FakeAdmin())
 
-    def _alias_target(self, name: str) -> None:
+    def alias_target(self, name: str) -> None:
         return None
 
     def reset_for(self, admin: FakeAdmin) -> None:

@@ -126,7 +126,7 @@ async def test_subject_deletion_is_refused_if_another_schema_references_the_subj
     server.add("cart-value", '"Order"', "AVRO", ("Order", "orders-value", 2))
     with pytest.raises(RequestError, match="was not deleted: it is referenced by version 1 of cart-value"):
         await operator.plan(DeleteSchema(registry, "orders-value"))
-    unused = DeleteSchema(registry, "orders-value", 1, for_good=registry.deletes_for_good_only)
+    unused = DeleteSchema(registry, "orders-value", 1, for_good=registry.deletes_only_permanently)
     assert (await operator.plan(unused)).refusals == ()
 
 
