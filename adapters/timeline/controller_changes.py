@@ -27,7 +27,7 @@ class ControllerChangeDetector:
         """Accept a lower epoch from the next controller, because the cluster was unreachable or has been replaced."""
         self._allows_epoch_reset = True
 
-    def _start_over(self) -> None:
+    def start_over(self) -> None:
         """Take the next controller as the first one. It still ends a loss of the quorum."""
         self._controller = None
 

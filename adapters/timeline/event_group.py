@@ -36,7 +36,7 @@ class EventGroup:
     """The latest return of the group's broker."""
     dropped: int = 0
     """The number of entries that were dropped to save memory, and appear only in `counts`."""
-    _is_missing: bool = field(default=False, kw_only=True)
+    is_missing: bool = field(default=False, kw_only=True)
     """Whether the broker was down, although the cause may only say that it was fenced."""
 
     @property

@@ -69,7 +69,7 @@ class TimelineFeed(ReducerObserver):
 
     def settle(self, snapshot: ClusterSnapshot) -> None:
         """Close healed incidents, report entries that are due, and publish the timeline's snapshot."""
-        self.timeline._date_outages(snapshot.brokers)
+        self.timeline.date_outages(snapshot.brokers)
         self.timeline.settle(_recoverable_shares(snapshot) if snapshot.is_loaded else {})
 
     def topics(

@@ -56,9 +56,9 @@ class Incident:
     dropped: int = 0
     frozen: EventGroup | None = None
     """The cached immutable form of the incident, or None after a change."""
-    _failed_at: float | None = None
+    failed_at: float | None = None
     """When the broker stopped responding, if that was before the cluster reported it."""
-    _is_missing: bool = False
+    is_missing: bool = False
     """Whether the broker was last seen down, although the cluster may only have reported it as fenced."""
 
     def add(self, held: IncidentItem) -> None:
@@ -119,13 +119,13 @@ class Incident:
                 head=head,
                 parts=parts,
                 counts=dict(self.counts),
-                started_at=self._failed_at or first,
+                started_at=self.failed_at or first,
                 last_at=self.last_at,
                 is_open=self.is_open,
                 healed_at=self.healed_at,
                 back=back,
                 dropped=self.dropped,
-                _is_missing=self._is_missing,
+                is_missing=self.is_missing,
             )
         return self.frozen
 

@@ -227,25 +227,25 @@ class IncidentTracker:
         )
         self._report_waiting(lambda owner, _: owner is incident)
 
-    def _date_outage(self, broker: int, failed_at: float) -> None:
+    def date_outage(self, broker: int, failed_at: float) -> None:
         """Move the start of a broker's ongoing incident back to its first failure."""
         incident = self._brokers.get(broker)
         if incident is None or incident.head is None or not incident.is_away:
             return
-        if failed_at < (incident._failed_at or incident.head.part.at) and self.store.contains(incident):
-            incident._failed_at, incident.frozen = failed_at, None
+        if failed_at < (incident.failed_at or incident.head.part.at) and self.store.contains(incident):
+            incident.failed_at, incident.frozen = failed_at, None
             self.store.put(incident)
 
-    def _set_missing(self, broker: int, *, is_missing: bool) -> None:
+    def set_missing(self, broker: int, *, is_missing: bool) -> None:
         """Note in a broker's ongoing incident whether the broker is down, or only fenced."""
         incident = self._brokers.get(broker)
         if (
             incident is not None
             and incident.is_away
-            and incident._is_missing != is_missing
+            and incident.is_missing != is_missing
             and self.store.contains(incident)
         ):
-            incident._is_missing, incident.frozen = is_missing, None
+            incident.is_missing, incident.frozen = is_missing, None
             self.store.put(incident)
 
     def _attribute_to_broker(

@@ -164,13 +164,13 @@ class Timeline:
         for kind, broker, state, detail in self._brokers.update(owner, {b.id: b for b in brokers}):
             self._incidents.add_broker_event(TimelineEntry(kind, stamp, broker=broker, detail=detail), state)
 
-    def _date_outages(self, brokers: Iterable[Broker]) -> None:
+    def date_outages(self, brokers: Iterable[Broker]) -> None:
         """Give each broker's incident the same start and state as its problem."""
         for broker in brokers:
             if broker.state is not BrokerState.UP:
-                self._incidents._set_missing(broker.id, is_missing=broker.state is BrokerState.MISSING)
+                self._incidents.set_missing(broker.id, is_missing=broker.state is BrokerState.MISSING)
             if broker.first_failed_at is not None:
-                self._incidents._date_outage(broker.id, broker.first_failed_at)
+                self._incidents.date_outage(broker.id, broker.first_failed_at)
 
     def brokers_forgotten(self, brokers: Iterable[int]) -> None:
         """Close the incidents of brokers that no longer belong to the cluster."""
@@ -178,7 +178,7 @@ class Timeline:
 
     def cluster_replaced(self, stamp: Stamp) -> None:
         """Record a gap because a different cluster is responding, and take its state as the new baseline."""
-        self._controller._start_over()
+        self._controller.start_over()
         self._replaced_at = stamp.seen_at
         self._quorum = None
         self.elections = ElectionTracker()

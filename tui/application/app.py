@@ -449,7 +449,7 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
             # The Overview has no list. What a user looks for there is in one of these.
             has_problems = self.state.problems.counted_problems
             await self.dispatch.go(Location(ScreenName.PROBLEMS if has_problems else ScreenName.TOPICS))
-            self.pages.view._start_over()
+            self.pages.view.start_over()
             self.pages.view.set_filter("")
         if name == "filter" and not self._has_filter:
             # Open the bar anyway. Otherwise the letters typed next would run as commands.

@@ -341,7 +341,7 @@ class CommandDispatcher:
         """Display a location and clear the navigation history."""
         self._host.page_stack.start(place)
         await self._host.show_place(place)
-        self._host.pages.view._start_over()
+        self._host.pages.view.start_over()
 
     async def go(self, place: Location) -> None:
         """Navigate to a location and keep the current one in the history, unless both are tabs of one page."""

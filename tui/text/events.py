@@ -279,7 +279,7 @@ def _broker_verb(group: EventGroup, head: TimelineEntry) -> str:
         return _BROKER_VERBS[EventKind.BROKER_RESTARTED]
     if head.kind is EventKind.BROKER_FENCED and EventKind.BROKER_RESTARTED in group.counts:
         return _BROKER_VERBS[EventKind.BROKER_RESTARTED]
-    was_silent = group._is_missing or group.started_at < head.at
+    was_silent = group.is_missing or group.started_at < head.at
     if head.kind is EventKind.BROKER_FENCED and (was_silent or EventKind.BROKER_LEFT in group.counts):
         return _BROKER_VERBS[EventKind.BROKER_LEFT]
     return _entry_verb(head)

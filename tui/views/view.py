@@ -102,7 +102,7 @@ class View(Vertical):
         self.update_view()
         self.focus_content()
 
-    def _start_over(self) -> None:
+    def start_over(self) -> None:
         """Reset whatever could mislead a user who opens the screen by its own key, instead of going back to it."""
 
     def _close(self) -> None:

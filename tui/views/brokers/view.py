@@ -136,7 +136,7 @@ class BrokersView(DetailedTableView):
     def focus_content(self) -> None:
         (self._map.grid if self._map.is_active else self.table).focus()
 
-    def _start_over(self) -> None:
+    def start_over(self) -> None:
         self._map.set_filter("")
         self._activate(is_map=False)
 

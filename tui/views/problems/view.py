@@ -142,7 +142,7 @@ class ProblemsView(DetailedTableView):
         self._search = problems.UnhealthyPartitionSearch(stalls)
         self._unhealthy_selector = topic_problems.unhealthy_topic_selector(stalls)
 
-    def _start_over(self) -> None:
+    def start_over(self) -> None:
         """Return to the list of all problems, because the other tables omit those that affect no partition."""
         if self._mode is not ProblemTableMode.ALL:
             self._switch_to(ProblemTableMode.ALL)
@@ -217,7 +217,7 @@ class ProblemsView(DetailedTableView):
         """Show the screen. A location's subject is a filter, which lasts only until the user leaves that location."""
         if place.subject is not None and place is not self._location:
             self._own_filter = self._own_filter or (self._mode, self.filter_text)
-            self._start_over()
+            self.start_over()
             self.set_filter(str(place.subject))
         elif place.subject is None and self._own_filter is not None:
             (mode, text), self._own_filter = self._own_filter, None

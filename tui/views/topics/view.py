@@ -369,7 +369,7 @@ class TopicsView(DetailedTableView):
             self.sort, self._has_user_sort = (RATE, False), True
         super().show_location(place)
 
-    def _start_over(self) -> None:
+    def start_over(self) -> None:
         """Select the first row after `:busiest`, so that the next key applies to the busiest topic."""
         if self._location is not None and self._location.aspect == BUSIEST:
             self.table.move_to_index(0)
