@@ -399,7 +399,7 @@ class ConnectRestClient:
         self.url = address.url
         # The worker's callers give up after the timeout, and a change must not be resent after that.
         self._server = JsonHttpClient(
-            address, timeout_s, via, create_https_context(tls), NoRedirects, _throttle_limit_s=timeout_s / 2
+            address, timeout_s, via, create_https_context(tls), NoRedirects, throttle_limit_s=timeout_s / 2
         )
 
     def request(self, method: str, path: str, sent: Secret | None = None) -> Any:

@@ -16,7 +16,7 @@ from ktui._adapters.common.errors import ConfigError, FailureKind
 from ktui._adapters.tunnels.command_secrets import mask_arguments
 from ktui._adapters.tunnels.redaction import redact_url_credentials
 from ktui._adapters.tunnels.relay_process import start_relay
-from ktui._adapters.tunnels.tunnel import _UNKNOWN_HOST, Tunnel, _tunnel_error
+from ktui._adapters.tunnels.tunnel import UNKNOWN_HOST, Tunnel, tunnel_error
 
 HOST: Final = "{host}"
 PORT: Final = "{port}"
@@ -25,7 +25,7 @@ PORT: Final = "{port}"
 class CommandTunnel(Tunnel):
     """A tunnel that runs one process per connection. Arguments are passed directly, without a shell."""
 
-    _opens_before_connecting = True
+    opens_before_connecting = True
 
     def __init__(self, command: str) -> None:
         """Parse the command. Raises ConfigError if it cannot be split or lacks `{host}` or `{port}`."""
@@ -45,7 +45,7 @@ class CommandTunnel(Tunnel):
         """The failure of the last process for each address. There is no entry after a clean exit."""
 
     @property
-    def _suggested_value(self) -> str:
+    def suggested_value(self) -> str:
         return "TUNNEL_COMMAND"
 
     def _open(self, address: Address, timeout_s: float) -> socket.socket:
@@ -57,7 +57,7 @@ class CommandTunnel(Tunnel):
             return start_relay(argv, partial(self._record_exit, address))
         except (OSError, ValueError) as error:
             reason = getattr(error, "strerror", None) or str(error)
-            raise _tunnel_error(
+            raise tunnel_error(
                 f"{self.label} cannot be started: {reason}", FailureKind.TUNNEL_PROGRAM
             ) from None
 
@@ -68,7 +68,7 @@ class CommandTunnel(Tunnel):
             return
         # A refusal that does not name the destination's port may come from a hop, such as a jump host.
         is_refused = re.search(rf"(?i)\b{address.port}\b.*connection refused", stderr_line)
-        kind = FailureKind.TUNNEL_SSH_HOST_KEY if _UNKNOWN_HOST in stderr_line else FailureKind.TUNNEL_COMMAND
+        kind = FailureKind.TUNNEL_SSH_HOST_KEY if UNKNOWN_HOST in stderr_line else FailureKind.TUNNEL_COMMAND
         self._disconnect_kinds[address] = FailureKind.REFUSED if is_refused else kind
         outcome = f"was killed by signal {-code}" if code < 0 else f"exited with status {code}"
         detail = f": {mask_arguments(stderr_line, self._argv)}" if stderr_line else ""

@@ -30,17 +30,17 @@ class JsonHttpClient:
         tls: ssl.SSLContext | None,
         *handlers: type[urllib.request.BaseHandler],
         kind: str = "application/json",
-        _throttle_limit_s: float | None = None,
+        throttle_limit_s: float | None = None,
     ) -> None:
         """Create the client. If `tls` is None, the system's CAs are trusted. `kind` is the JSON media type.
 
-        A request waits up to `_throttle_limit_s` for the server's rate limit, by default as long as the timeout.
+        A request waits up to `throttle_limit_s` for the server's rate limit, by default as long as the timeout.
         """
         self.url = address.url
         self._login = address.login
         self._login_gate = login_gate_for(address)
         self._timeout_s = timeout_s
-        self._throttle_limit_s = timeout_s if _throttle_limit_s is None else _throttle_limit_s
+        self._throttle_limit_s = timeout_s if throttle_limit_s is None else throttle_limit_s
         self._media_type = kind
         self._opener = create_opener(via, *handlers, tls=tls, free=IdleSocketPool())
 

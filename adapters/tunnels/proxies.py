@@ -14,7 +14,7 @@ from ktui._adapters.common.errors import FailureKind
 from ktui._adapters.common.secret import Secret
 from ktui._adapters.tunnels.login_gate import CredentialsRejectedError, LoginGate
 from ktui._adapters.tunnels.sockets import enable_keepalive, enable_nodelay
-from ktui._adapters.tunnels.tunnel import Tunnel, TunnelError, _tunnel_error
+from ktui._adapters.tunnels.tunnel import Tunnel, TunnelError, tunnel_error
 from ktui._frozen import frozen
 
 _SOCKS_NO_AUTH: Final = 0
@@ -51,7 +51,7 @@ class Proxy(Tunnel):
         self._login_gate = LoginGate()
 
     @property
-    def _suggested_value(self) -> str:
+    def suggested_value(self) -> str:
         return self.written if self._login is None else "PROXY_URL"
 
     @property
@@ -74,7 +74,7 @@ class Proxy(Tunnel):
         try:
             sock = socket.create_connection((self._address.host, self._address.port), timeout_s)
         except (OSError, UnicodeError) as error:
-            raise _tunnel_error(
+            raise tunnel_error(
                 f"cannot connect to the proxy {self._address}: {_describe_error(error)}",
                 FailureKind.TUNNEL_PROXY,
             ) from None
@@ -87,7 +87,7 @@ class Proxy(Tunnel):
             raise
         except OSError as error:
             sock.close()
-            raise _tunnel_error(
+            raise tunnel_error(
                 f"the proxy {self._address} did not respond: {_describe_error(error)}",
                 FailureKind.TUNNEL_PROXY,
             ) from None
@@ -102,13 +102,13 @@ class Proxy(Tunnel):
         self, address: Address, reason: str, kind: FailureKind = FailureKind.TUNNEL_PROXY
     ) -> TunnelError:
         """Build the error for an address that the proxy cannot reach."""
-        return _tunnel_error(f"the proxy {self._address} cannot reach {address}: {reason}", kind)
+        return tunnel_error(f"the proxy {self._address} cannot reach {address}: {reason}", kind)
 
     def _authentication_error(self) -> TunnelError | CredentialsRejectedError:
         """Build the error for missing or rejected proxy credentials."""
         problem = "rejected the username and password" if self._login else "requires a username and password"
         make_error = partial(
-            _tunnel_error,
+            tunnel_error,
             f"the proxy {self._address} {problem} (--via SCHEME://USER:PASSWORD@HOST:PORT)",
             FailureKind.TUNNEL_PROXY,
         )
@@ -120,7 +120,7 @@ class Proxy(Tunnel):
         while len(data) < size:
             chunk = sock.recv(size - len(data))
             if not chunk:
-                raise _tunnel_error(
+                raise tunnel_error(
                     f"the proxy {self._address} closed the connection without responding",
                     FailureKind.TUNNEL_PROXY,
                 )
@@ -137,7 +137,7 @@ class SocksProxy(Proxy):
         sock.sendall(bytes([5, len(methods)]) + methods)
         version, method = self._read_exactly(sock, 2)
         if version != 5:
-            raise _tunnel_error(
+            raise tunnel_error(
                 f"the server at {self._address} is not a SOCKS5 proxy", FailureKind.TUNNEL_PROXY
             )
         if method == _SOCKS_PASSWORD_AUTH and self._login is not None:
@@ -188,7 +188,7 @@ class HttpProxy(Proxy):
                 break
         protocol, _, status = response.split(b"\r\n", 1)[0].decode("latin-1").partition(" ")
         if not protocol.startswith("HTTP/") or not status[:3].isdecimal():
-            raise _tunnel_error(
+            raise tunnel_error(
                 f"the server at {self._address} is not an HTTP proxy", FailureKind.TUNNEL_PROXY
             )
         if status.startswith("407"):

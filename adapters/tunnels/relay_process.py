@@ -117,9 +117,9 @@ class _RelayProcess:
         self._child_socket.close()
 
 
-def last_line(said: bytes) -> str:
+def last_line(output: bytes) -> str:
     """Return the last non-blank line of a process's output, truncated to 200 characters."""
-    lines = [line.strip() for line in said.decode(errors="replace").splitlines()]
+    lines = [line.strip() for line in output.decode(errors="replace").splitlines()]
     return next((line for line in reversed(lines) if line), "")[:_MAX_LINE_LENGTH]
 
 

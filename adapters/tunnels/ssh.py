@@ -24,7 +24,7 @@ from ktui._adapters.common.addresses import Address
 from ktui._adapters.common.errors import ConfigError, FailureKind
 from ktui._adapters.common.login_backoff import Clock, LoginBackoff
 from ktui._adapters.tunnels.relay_process import has_exited, last_line, wait_for_exit
-from ktui._adapters.tunnels.tunnel import _UNKNOWN_HOST, Tunnel, TunnelError, _tunnel_error
+from ktui._adapters.tunnels.tunnel import UNKNOWN_HOST, Tunnel, TunnelError, tunnel_error
 from ktui._adapters.tunnels.watchdog import ProcessWatchdog
 
 PREFIX: Final = "ssh:"
@@ -232,7 +232,7 @@ class SshConnection:
 
 def _classify_ssh_output(output: str) -> FailureKind:
     """Return the kind of a failure to connect, which ssh reports only as text."""
-    if _UNKNOWN_HOST in output:
+    if UNKNOWN_HOST in output:
         return FailureKind.TUNNEL_SSH_HOST_KEY
     return FailureKind.TUNNEL_SSH_LOGIN if "Permission denied (" in output else FailureKind.TUNNEL_SSH_CONNECT
 
@@ -254,7 +254,7 @@ def ssh_tunnel(text: str) -> SshTunnel:
 class SshTunnel(Tunnel):
     """A tunnel over an SSH master connection. It reconnects automatically if that needs no input from the user."""
 
-    _opens_before_connecting = True
+    opens_before_connecting = True
 
     def __init__(
         self, written: str, host: str, where: tuple[str, ...], clock: Clock = time.monotonic
@@ -274,7 +274,7 @@ class SshTunnel(Tunnel):
     @property
     def needs_user_input(self) -> bool:
         return self._failures > 0 and (
-            _UNKNOWN_HOST in self._failure or bool(_AUTH_REJECTED.search(self._failure))
+            UNKNOWN_HOST in self._failure or bool(_AUTH_REJECTED.search(self._failure))
         )
 
     def disable_prompts(self) -> None:
@@ -303,7 +303,7 @@ class SshTunnel(Tunnel):
             if self._master is not None and self._master.is_alive():
                 return self._master
             if self._login_backoff.wait_s or self._clock() < self._next_at:
-                raise _tunnel_error(self._failure, self._failure_kind)
+                raise tunnel_error(self._failure, self._failure_kind)
             try:
                 self._master = self._start_master(can_prompt)
             except TunnelError as failure:
@@ -324,17 +324,17 @@ class SshTunnel(Tunnel):
 
     def _start_master(self, can_prompt: bool) -> SshConnection:
         """Start a master connection and wait until it has authenticated. Raises TunnelError on failure."""
-        control_path = ProcessWatchdog.instance().folder / str(next(_master_ids))
+        control_path = ProcessWatchdog.instance().directory / str(next(_master_ids))
         try:
             master = SshConnection(
                 control_path, self._destination, may_ask=can_prompt, may_use_askpass=self._may_use_askpass
             )
         except OSError as error:
-            raise _tunnel_error(
+            raise tunnel_error(
                 f"ssh cannot be started: {error.strerror}", FailureKind.TUNNEL_PROGRAM
             ) from None
         if not master.wait_until_ready(None if can_prompt else _LOGIN_TIMEOUT_S):
-            raise _tunnel_error(
+            raise tunnel_error(
                 f"cannot open an SSH connection to {self._host}: {master.failure_reason or 'timed out'}",
                 _classify_ssh_output(master.failure_reason or ""),
             )
@@ -347,7 +347,7 @@ class SshTunnel(Tunnel):
             return master.connect(address, timeout_s)
         except OSError as error:
             if not master.is_alive():
-                raise _tunnel_error(self._connection_lost_message(), FailureKind.TUNNEL_SSH_LOST) from None
+                raise tunnel_error(self._connection_lost_message(), FailureKind.TUNNEL_SSH_LOST) from None
             raise TunnelError(f"cannot reach {address} through SSH: {str(error) or 'timed out'}") from None
 
     def disconnect_reason(self, address: Address) -> str | None:

@@ -15,7 +15,7 @@ _VALID_HOST: Final = re.compile(
     r"[A-Za-z0-9_][A-Za-z0-9_.-]*|[0-9A-Fa-f:.]*:[0-9A-Fa-f:.]*(%[A-Za-z0-9_.-]+)?"
 )
 _MAX_HOST_LENGTH: Final = 255
-_UNKNOWN_HOST: Final = "Host key verification failed"
+UNKNOWN_HOST: Final = "Host key verification failed"
 """The message of ssh, which may also run as a tunnel command."""
 
 
@@ -26,7 +26,7 @@ class TunnelError(OSError):
     """The cause. It is `TUNNEL` or one of its kinds, unless the tunnel has reported a failure of the destination."""
 
 
-def _tunnel_error(reason: str, kind: FailureKind) -> TunnelError:
+def tunnel_error(reason: str, kind: FailureKind) -> TunnelError:
     error = TunnelError(reason)
     error.kind = kind
     return error
@@ -39,7 +39,7 @@ class Tunnel(ABC):
     credentials of URLs. A command may have other secrets, so never show it.
     """
 
-    _opens_before_connecting = False
+    opens_before_connecting = False
     """Whether `open` returns before the far end has connected, so that an unreachable address shows as EOF."""
 
     def __init__(self, label: str, written: str | None = None) -> None:
@@ -52,7 +52,7 @@ class Tunnel(ABC):
         return f"<via {self.label}>"
 
     @property
-    def _suggested_value(self) -> str:
+    def suggested_value(self) -> str:
         """Return the value of `--via` for suggested commands, or a placeholder if it may hold a secret.
 
         A placeholder is not a valid value, so a command that is run unedited connects to nothing.
@@ -66,7 +66,7 @@ class Tunnel(ABC):
         request. Raises OSError, usually TunnelError.
         """
         if len(address.host) > _MAX_HOST_LENGTH or not _VALID_HOST.fullmatch(address.host):
-            raise _tunnel_error(
+            raise tunnel_error(
                 f"{address.host!r} is not a valid host name, so it was not passed to {self.label}",
                 FailureKind.TUNNEL_HOST_NAME,
             )
@@ -86,7 +86,7 @@ class Tunnel(ABC):
         return (
             error
             if reason is None
-            else _tunnel_error(reason, self._disconnect_kinds.get(address, TunnelError.kind))
+            else tunnel_error(reason, self._disconnect_kinds.get(address, TunnelError.kind))
         )
 
     def disconnect_reason(self, address: Address) -> str | None:

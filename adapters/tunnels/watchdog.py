@@ -41,13 +41,13 @@ needs some of them.
 class ProcessWatchdog:
     """A watchdog process that kills the registered child processes when ktui exits.
 
-    `folder` is a temporary directory that is private to this user. The watchdog removes it on exit.
+    `directory` is a temporary directory that is private to this user. The watchdog removes it on exit.
     """
 
     def __init__(self) -> None:
         raise_open_file_limit()  # Each tunnel process takes four descriptors.
         temp_dir = tempfile.gettempdir()
-        self.folder = Path(
+        self.directory = Path(
             tempfile.mkdtemp(
                 prefix="ktui-", dir=temp_dir if len(temp_dir) <= _MAX_TEMP_DIR_LENGTH else "/tmp"
             )
@@ -55,7 +55,7 @@ class ProcessWatchdog:
         self._lock = threading.Lock()
         read_fd, self._pipe = os.pipe()
         self._shell = subprocess.Popen(
-            ["/bin/sh", "-c", _SCRIPT, "ktui-guard", str(self.folder)],
+            ["/bin/sh", "-c", _SCRIPT, "ktui-guard", str(self.directory)],
             stdin=read_fd,
             stdout=subprocess.DEVNULL,
             stderr=subprocess.DEVNULL,

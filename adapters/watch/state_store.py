@@ -35,7 +35,7 @@ class WatchStateStore:
     def __init__(self, cluster: str, state_folder: Path | None = None) -> None:
         self._cluster = cluster
         name = re.sub(r"^\.", "%2E", quote(cluster, safe=":", errors="replace"))[:_MAX_NAME_LENGTH]
-        self.folder = (state_folder or default_state_directory()) / "watch" / name
+        self.directory = (state_folder or default_state_directory()) / "watch" / name
         self._failures: dict[str, str] = {}
 
     @property
@@ -50,10 +50,10 @@ class WatchStateStore:
         alert twice.
         """
         try:
-            self.folder.mkdir(parents=True, mode=0o700, exist_ok=True)
-            lock = os.open(self.folder / "lock", os.O_RDWR | os.O_CREAT, 0o600)
+            self.directory.mkdir(parents=True, mode=0o700, exist_ok=True)
+            lock = os.open(self.directory / "lock", os.O_RDWR | os.O_CREAT, 0o600)
         except OSError as error:
-            reason = f"{self.folder}: {_describe_os_error(error)}"
+            reason = f"{self.directory}: {_describe_os_error(error)}"
             raise ConfigError(
                 f"cannot save the alert state in {reason}; set XDG_STATE_HOME to another directory"
             ) from None
@@ -69,7 +69,7 @@ class WatchStateStore:
 
     def read(self, name: str, parse: Callable[[Any], T]) -> T | None:
         """Read and parse a JSON file, or return None if it is missing or invalid."""
-        path = self.folder / f"{name}.json"
+        path = self.directory / f"{name}.json"
         try:
             return parse(json.loads(path.read_bytes()))
         except FileNotFoundError:
@@ -80,7 +80,7 @@ class WatchStateStore:
 
     def write(self, name: str, document: object) -> bool:
         """Replace a JSON file atomically and return whether that worked. A full disk must not stop the watcher."""
-        path = self.folder / f"{name}.json"
+        path = self.directory / f"{name}.json"
         try:
             write_atomically(path, json.dumps(document).encode())
         except OSError as error:
@@ -92,7 +92,7 @@ class WatchStateStore:
     def append(self, name: str, rows: Iterable[object]) -> bool:
         """Append rows to a journal and return whether that worked. They survive a crash, but not a power loss."""
         try:
-            with (self.folder / f"{name}.jsonl").open("a", encoding="ascii") as file:
+            with (self.directory / f"{name}.jsonl").open("a", encoding="ascii") as file:
                 # The line break comes first, so that a row that was cut off does not corrupt the next one.
                 file.write("".join(f"\n{json.dumps(row)}" for row in rows))
         except OSError:
@@ -103,14 +103,14 @@ class WatchStateStore:
         """Return the rows of a journal, skipping any that are damaged."""
         rows: list[T] = []
         with contextlib.suppress(OSError):
-            for line in (self.folder / f"{name}.jsonl").read_bytes().splitlines():
+            for line in (self.directory / f"{name}.jsonl").read_bytes().splitlines():
                 with contextlib.suppress(*_MALFORMED):
                     rows.append(parse(json.loads(line)))
         return rows
 
     def delete_journal(self, name: str) -> None:
         with contextlib.suppress(OSError):
-            (self.folder / f"{name}.jsonl").unlink()
+            (self.directory / f"{name}.jsonl").unlink()
 
 
 def _describe_os_error(error: OSError) -> str:

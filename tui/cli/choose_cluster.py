@@ -114,7 +114,7 @@ def _resolve_choice(choice: Choice, given: Options, current: ConnectionConfig | 
         case UseTarget(target=target):
             return replace(
                 target,
-                typed_words=("--via", target.via._suggested_value)
+                typed_words=("--via", target.via.suggested_value)
                 if target.via and is_on_command_line("via")
                 else (),
                 is_read_only=given["read_only"],

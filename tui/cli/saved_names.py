@@ -57,7 +57,7 @@ def saved_names(target: ConnectionConfig, kind: Kind) -> list[str]:
 def _path(target: ConnectionConfig, kind: Kind) -> Path:
     """Return the file for the cluster as the user names it, because its ID is unknown without a connection."""
     addresses = sorted(map(str, target.bootstrap_servers or target.bootstrap_controllers)) or target.zookeeper
-    key = ascii((target.name, addresses, target.via and target.via._suggested_value))
+    key = ascii((target.name, addresses, target.via and target.via.suggested_value))
     return (
         platformdirs.user_state_path("ktui", appauthor=False) / "names" / f"{crc32(key.encode()):08x}.{kind}"
     )

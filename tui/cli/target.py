@@ -139,7 +139,7 @@ def _target_without_profile(given: dict[str, Any]) -> ConnectionConfig:
 def _via_args(via: Tunnel | None, given: dict[str, Any]) -> tuple[str, ...]:
     """Return the `--via` option that a suggested command needs. It inherits `KTUI_VIA`, unless it names a profile."""
     is_inherited = _parameter_source("via") is ParameterSource.ENVIRONMENT and not given.get("profile")
-    return () if via is None or is_inherited else ("--via", via._suggested_value)
+    return () if via is None or is_inherited else ("--via", via.suggested_value)
 
 
 def _target_with_profile(profile: Profile, given: dict[str, Any]) -> ConnectionConfig:

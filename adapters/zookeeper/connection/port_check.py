@@ -27,7 +27,7 @@ def check_port(address: Address, via: Tunnel | None, *, on_open: Callable[[], No
     if sys.platform != "linux" or via is not None:
         with dial((address.host, address.port), address.host, None, via) as sock:
             on_open()
-            if via is not None and via._opens_before_connecting:
+            if via is not None and via.opens_before_connecting:
                 _check_relay(sock, address, via)
         return
     failure = OSError("does not resolve")

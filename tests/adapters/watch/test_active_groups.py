@@ -23,7 +23,7 @@ from tests.adapters.groups.problem_builders import NOW, detail, view
 def memory(tmp_path: Path) -> WatchStateStore:
     """Return the state of a watcher that saw `live` with members, and `abandoned` without."""
     memory = WatchStateStore("prod", tmp_path)
-    memory.folder.mkdir(parents=True)
+    memory.directory.mkdir(parents=True)
     live = replace(detail("live"), assigned_topics=("orders",))
     ActiveGroups(memory).update(view(live, detail("abandoned", members=())), ClusterSnapshot(), NOW)
     return memory

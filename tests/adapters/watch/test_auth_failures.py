@@ -53,7 +53,7 @@ def test_limit_of_three_authentication_attempts_is_shared_across_processes(memor
         waits.append(refusals and refusals.wait_s(now))
     assert waits == [30, 600, inf]
     assert AuthFailureStore(memory).failures_for(Secret("alice other")) is None
-    assert "s3cret" not in (memory.folder / "login.json").read_text()
+    assert "s3cret" not in (memory.directory / "login.json").read_text()
     AuthFailureStore(memory).record_success()
     assert AuthFailureStore(memory).failures_for(WRONG) is None
 

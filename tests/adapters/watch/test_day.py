@@ -51,14 +51,14 @@ def test_profile_name_cannot_make_the_health_history_file_escape_the_state_direc
     os.close(memory.claim())
     assert memory.write(FILE, day.document())
     assert read_health_history(name, tmp_path) == day
-    assert memory.folder.resolve().parent == tmp_path.resolve() / "watch"
+    assert memory.directory.resolve().parent == tmp_path.resolve() / "watch"
 
 
 @pytest.mark.parametrize("text", ["", "[]", '{"stretches": [{"since": "x"}]}', '{"stretches": 3}'])
 def test_invalid_health_history_file_is_read_as_empty(text: str, tmp_path: Path) -> None:
     memory = WatchStateStore("prod", tmp_path)
     os.close(memory.claim())
-    (memory.folder / "day.json").write_text(text)
+    (memory.directory / "day.json").write_text(text)
     assert read_health_history("prod", tmp_path) == HealthHistory()
 
 

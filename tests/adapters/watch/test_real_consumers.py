@@ -274,7 +274,7 @@ def test_firing_alerts_of_a_release_are_neither_repeated_nor_resolved(
 ) -> None:
     """That release wrote the state while it replayed the first 900 seconds."""
     monkeypatch.setenv("XDG_STATE_HOME", str(tmp_path))
-    shutil.copytree(Path(__file__).with_name(f"state_{release}"), WatchStateStore("prod").folder)
+    shutil.copytree(Path(__file__).with_name(f"state_{release}"), WatchStateStore("prod").directory)
     source = RecordedCluster("poison-record", "crash-loop", "hung-60", "slow", "slow-memberless", *more)
 
     pages, state = replay(source, NO_LIMITS, tmp_path, WatcherRun(910, END_AT, 5, True))

@@ -11,8 +11,8 @@ def test_damaged_file_is_ignored_and_a_damaged_journal_row_is_skipped(damaged, t
         return int(document["index"])
 
     store = WatchStateStore("prod", tmp_path)
-    store.folder.mkdir(parents=True)
-    (store.folder / "groups.json").write_text(damaged)
-    (store.folder / "receipts.jsonl").write_text(f'{{"index": 1}}\n{damaged}\n{{"index": 2}}')
+    store.directory.mkdir(parents=True)
+    (store.directory / "groups.json").write_text(damaged)
+    (store.directory / "receipts.jsonl").write_text(f'{{"index": 1}}\n{damaged}\n{{"index": 2}}')
 
     assert (store.read("groups", parse), store.read_journal("receipts", parse)) == (None, [1, 2])

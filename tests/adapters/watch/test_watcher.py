@@ -159,7 +159,7 @@ async def test_delivered_alerts_are_not_sent_again_after_the_watcher_crashes(
         async with watcher.delivering():
             await pager.wait_for(40)
     assert writes == []
-    journal = WatchStateStore("prod").folder / "receipts.jsonl"
+    journal = WatchStateStore("prod").directory / "receipts.jsonl"
     journal.write_text(journal.read_text() + '\n["cut o')
     with ScriptedWatcher(pager, now=watcher.now) as watcher:
         assert watcher.dispatch.waiting == [("pager", 0)]
@@ -173,7 +173,7 @@ async def test_delivered_alert_is_not_resent_after_a_restart_even_if_the_deliver
     pager = Pager()
     with ScriptedWatcher(pager) as watcher:
         watcher.show(UNDER_MIN_ISR, 60)
-        (WatchStateStore("prod").folder / "receipts.jsonl").mkdir()
+        (WatchStateStore("prod").directory / "receipts.jsonl").mkdir()
         async with watcher.delivering():
             await pager.wait_for(1)
         watcher.show(UNDER_MIN_ISR, 10)
@@ -202,7 +202,7 @@ async def test_alerts_are_queued_until_the_file_with_the_receiver_address_become
 
 
 async def test_watcher_restores_alerts_and_health_history_saved_by_the_first_ktui_release() -> None:
-    directory, pager = WatchStateStore("prod").folder, Pager()
+    directory, pager = WatchStateStore("prod").directory, Pager()
     shutil.copytree(RELEASED_STATE, directory)
     assert [one.key for one in read_health_history("prod").stretches] == [
         "under-min-isr:test-1",
