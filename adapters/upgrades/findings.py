@@ -58,7 +58,7 @@ class Rule:
     since: Release | None = None
     """If set, the rule applies only when a node is upgraded to this release or past it."""
     needs: tuple[Evidence, ...] = ()
-    _command: tuple[str, ...] = ()
+    command: tuple[str, ...] = ()
     """The arguments of the ktui command that replaces `{command}` in the fix."""
 
 

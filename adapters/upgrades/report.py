@@ -77,7 +77,7 @@ def build_report(facts: UpgradeFacts, target: Release, format_command: FormatCom
 
 
 def _general_fix(rule: Rule, format_command: FormatCommand) -> str:
-    return rule.fix.format(command=format_command(rule._command)) if rule._command else rule.fix
+    return rule.fix.format(command=format_command(rule.command)) if rule.command else rule.fix
 
 
 def _gap_findings(facts: UpgradeFacts, rules: Sequence[Rule]) -> Iterator[Finding]:

@@ -58,7 +58,7 @@ RULES: Final = (
          source="ClusterControlManager.registerBroker; tested"),
     Rule("dead-broker", _BLOCKER, _BEFORE_COPY, find.down_brokers, needs=(Evidence.TOPICS,),
          effect="The migration waits forever for every broker ID that appears in a replica list.",
-         fix="Start the broker, or move its replicas with `{command}`.", _command=_DRAIN_BROKER,
+         fix="Start the broker, or move its replicas with `{command}`.", command=_DRAIN_BROKER,
          source="KRaftMigrationDriver; tested"),
     Rule("generated-broker-id", _BLOCKER, _BEFORE_START, find.generated_broker_ids, needs=_BROKERS,
          effect="The broker does not start with the migration enabled.",
@@ -156,7 +156,7 @@ RULES: Final = (
     Rule("broker-down", _BLOCKER, (Step.MIGRATE_BROKERS, *_IN_KRAFT), find.down_brokers_after_copy,
          needs=(Evidence.TOPICS,),
          effect="Its mode and release are unknown, and restarting another broker may take partitions offline.",
-         fix="Start the broker, or move its replicas with `{command}`.", _command=_DRAIN_BROKER,
+         fix="Start the broker, or move its replicas with `{command}`.", command=_DRAIN_BROKER,
          source="FeatureControlManager.reasonNotSupported"),
     Rule("controller-down", _BLOCKER, _IN_KRAFT, find.lagging_controllers, needs=(Evidence.QUORUM,),
          effect="Its release is unknown, and restarting another controller may lose the quorum.",
@@ -274,10 +274,10 @@ RULES: Final = (
          effect="Enabling eligible leader replicas replaces the brokers' values with the cluster-wide value, or else "
                 "the active controller's. This weakens every topic that does not set its own.",
          fix="Choose one value for all brokers, set it with `{command}`, and delete the dynamic values of "
-             "single brokers.", _command=_SET_MIN_ISR, source="ConfigurationControlManager; tested"),
+             "single brokers.", command=_SET_MIN_ISR, source="ConfigurationControlManager; tested"),
     Rule("min-isr-raised", _WARNING, _BEFORE_FINALIZING, find.raised_min_isr, needs=_BROKERS,
          effect="Topics that do not set their own value would reject writes after fewer broker failures.",
-         fix="Set the value that you want with `{command}`.", _command=_SET_MIN_ISR,
+         fix="Set the value that you want with `{command}`.", command=_SET_MIN_ISR,
          source="ConfigurationControlManager"),
     Rule("controller-release", FindingSeverity.UNKNOWN, _BEFORE_FINALIZING, find.unverifiable_controllers,
          effect="Below metadata.version 3.7-IV0, Kafka does not verify the standby controllers' releases either. A "
@@ -290,7 +290,7 @@ RULES: Final = (
          source="FeatureControlManager.reasonNotSupported"),
     Rule("stale-registration", _BLOCKER, _BEFORE_FINALIZING, find.stale_registrations,
          effect="Every registered broker must support the new feature levels.",
-         fix="Start the broker. If it is gone for good, run `{command}`.", _command=("broker", "unregister", "ID"),
+         fix="Start the broker. If it is gone for good, run `{command}`.", command=("broker", "unregister", "ID"),
          source="FeatureControlManager.reasonNotSupported"),
 )
 # fmt: on

@@ -308,4 +308,4 @@ def test_command_templates_name_the_cluster() -> None:
     given = facts(node(1, "3.9", {"min.insync.replicas": "3"}), node(2, "3.9", MIN_ISR_2), node(101))
     found = build_report(given, Release(4, 4), lambda words: f"ktui {' '.join(words)} -p eu").findings[0]
     assert "`ktui config set --broker-defaults min.insync.replicas=N -p eu`" in found.fix
-    assert all(("{command}" in rule.fix) == bool(rule._command) for rule in RULES)
+    assert all(("{command}" in rule.fix) == bool(rule.command) for rule in RULES)
