@@ -29,21 +29,21 @@ class ActiveGroups:
 
     def __init__(self, memory: WatchStateStore) -> None:
         self._store = memory
-        self._ledger = (
+        self.ledger = (
             memory.read(FILE, lambda stored: decode_ledger(stored, _clock_offset_s())) or ActivityLedger()
         )
-        self._saved: object = None if self._ledger.records else {}
-        self._saved_at, self._saved_revision = -inf, self._ledger.revision
+        self._saved: object = None if self.ledger.records else {}
+        self._saved_at, self._saved_revision = -inf, self.ledger.revision
 
     @property
     def groups(self) -> dict[str, LastActive]:
         """Return when each group last had members."""
-        return self._ledger.last_active()
+        return self.ledger.last_active()
 
     @groups.setter
     def groups(self, groups: dict[str, LastActive]) -> None:
-        self._ledger.records.clear()
-        self._ledger.remember(groups)
+        self.ledger.records.clear()
+        self.ledger.remember(groups)
 
     async def run(self, picture: Callable[[], ClusterState]) -> None:
         """Save the ledger whenever that is due, until cancelled."""
@@ -65,19 +65,17 @@ class ActiveGroups:
     def _follow(self, view: GroupsSnapshot, snapshot: ClusterSnapshot, now: float) -> None:
         """Update the ledger from a snapshot, for callers whose poller does not share it."""
         live = (each for each in view.details.values() if each.seen is not None and each.seen.is_live)
-        self._ledger.remember(
+        self.ledger.remember(
             {each.name: LastActive(each.manned_at, each.assigned_topics) for each in live if each.manned_at}
         )
-        self._ledger.drop_deleted(view, Availability(snapshot).is_offline, now)
+        self.ledger.drop_deleted(view, Availability(snapshot).is_offline, now)
 
     def _is_due(self, now: float) -> bool:
-        return (
-            self._ledger.revision != self._saved_revision or not 0 <= now - self._saved_at < SAVE_INTERVAL_S
-        )
+        return self.ledger.revision != self._saved_revision or not 0 <= now - self._saved_at < SAVE_INTERVAL_S
 
     def _encode(self, now: float) -> Steps[dict[str, object]]:
-        self._saved_at, self._saved_revision = now, self._ledger.revision
-        return encode_ledger(self._ledger, now, _clock_offset_s())
+        self._saved_at, self._saved_revision = now, self.ledger.revision
+        return encode_ledger(self.ledger, now, _clock_offset_s())
 
     def _save(self, document: object) -> None:
         if document == self._saved or self._store.write(FILE, document):

@@ -92,9 +92,9 @@ class HealthHistory:
         return {"stretches": [asdict(period) for period in self.stretches]}
 
 
-def read_health_history(profile: str, state_folder: Path | None = None) -> HealthHistory:
+def read_health_history(profile: str, state_directory: Path | None = None) -> HealthHistory:
     """Load a profile's health history. It is empty if no watcher has run or the file is unreadable."""
-    return WatchStateStore(profile, state_folder).read(FILE, parse_health_history) or HealthHistory()
+    return WatchStateStore(profile, state_directory).read(FILE, parse_health_history) or HealthHistory()
 
 
 def parse_health_history(document: Any) -> HealthHistory:

@@ -28,12 +28,12 @@ class WatchRecorder:
     async def run(self, cluster: LiveCluster) -> None:
         """Record the cluster until cancelled. This may be called again after an error."""
         try:
-            folder = RecordingDirectory(self.path, self._keeping)
+            directory = RecordingDirectory(self.path, self._keeping)
         except ConfigError as error:
             self.failure = f"recording has stopped: {error}"
             raise
         try:
-            await record_into(cluster, folder, self._name, self._on_progress)
+            await record_into(cluster, directory, self._name, self._on_progress)
         except Exception:
             self.failure = "recording has stopped; see the log"
             raise

@@ -207,7 +207,7 @@ class ClusterWatcher:
             is_alone=self.orders.is_alone,
             log=self.orders.say,
         )
-        cluster.groups.use_ledger(self._active_groups._ledger)
+        cluster.groups.use_ledger(self._active_groups.ledger)
         async with asyncio.TaskGroup() as tasks:
             tasks.create_task(self._active_groups.run(lambda: cluster.pictures.state))
             tasks.create_task(supervise_watch("metrics", self._exporter.run, cluster.pictures))
@@ -218,26 +218,26 @@ class ClusterWatcher:
 
     def tick(self, now: float) -> None:
         """Evaluate the latest cluster state once, and update the alerts, health history and health metrics."""
-        picture, unavailable_reason = self.sight.cluster_state, self.sight.unavailable_reason
+        state, unavailable_reason = self.sight.cluster_state, self.sight.unavailable_reason
         if unavailable_reason is not None:
             self._unavailable_at = time.monotonic()
         watched_s = time.monotonic() - self._unavailable_at
         sightings = [
-            *self._current_observations(picture, unavailable_reason),
-            *self._check_replacement(picture, now),
+            *self._current_observations(state, unavailable_reason),
+            *self._check_replacement(state, now),
         ]
 
         def is_recovered(kind: str, subject: str | None) -> bool:
             # A problem that is still listed keeps its alert anyway, and must be able to downgrade it.
-            detail = picture.groups.details.get(subject or "")
+            detail = state.groups.details.get(subject or "")
             if (
                 is_still_lagging(kind, detail, self._limits)
-                and f"{kind}:{subject}" not in picture.problems.by_key
+                and f"{kind}:{subject}" not in state.problems.by_key
             ):
                 return False
             hidden = self.sight.hidden_topics
             return unavailable_reason is None and causes.is_confirmed_recovered(
-                kind, subject, picture, watched_s, hidden
+                kind, subject, state, watched_s, hidden
             )
 
         changed_alerts = [*self._resolve_ignored(now), *self._tracker.update(sightings, is_recovered, now)]
@@ -249,7 +249,7 @@ class ClusterWatcher:
             self.dispatch.wake()
         if unavailable_reason is not NO_RESPONSE_YET:
             self._update_history(sightings, now, is_unreadable=unavailable_reason is not None)
-        self._update_health(picture, unavailable_reason, now)
+        self._update_health(state, unavailable_reason, now)
 
     def _check_replacement(self, state: ClusterState, now: float) -> Iterator[Sighting]:
         """Report a change of the cluster ID, and yield its sighting while it is recent."""
