@@ -115,7 +115,7 @@ class ZooKeeperAccess:
         found = await look_up_cluster(
             self._ensemble, self._config, security_protocol=self._protocol, timeout_s=self._timeout_s
         )
-        found._require_zookeeper_mode()
+        found.require_zookeeper_mode()
         if not found.brokers:
             raise ConnectError(
                 str(self._ensemble),

@@ -282,7 +282,7 @@ class LiveCluster(Generic[Maker]):
     @property
     def zookeeper_in_use(self) -> ZooKeeperSource | None:
         """Return the ZooKeeper source, unless the brokers have left ZooKeeper."""
-        return None if self.zookeeper is None or self.zookeeper._is_deserted else self.zookeeper
+        return None if self.zookeeper is None or self.zookeeper.is_deserted else self.zookeeper
 
     def last_error(self) -> str | None:
         """Return a message that explains why the cluster cannot be read, or None while any source works."""

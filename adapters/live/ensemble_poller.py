@@ -43,7 +43,7 @@ class EnsemblePoller(Poller):
         self._observers |= {server.address for server in servers if server.detail == OBSERVER}
         if all(server.is_serving is not False for server in servers):
             return None
-        return assess_ensemble(servers, await self._zookeeper._count_voters(), self._observers)
+        return assess_ensemble(servers, await self._zookeeper.count_voters(), self._observers)
 
     def _report(self, ensemble: DegradedEnsemble | None) -> None:
         self._is_complete = ensemble is None

@@ -231,15 +231,15 @@ class PollSource:
         """Add the checks that need ZooKeeper's address. Call this before `run`."""
         from ktui._adapters.live.ensemble_poller import EnsemblePoller
 
-        self.zookeeper_witness.reports_no_quorum = zookeeper._reports_no_quorum
-        self.zookeeper_witness.has_stopped = zookeeper._has_stopped
+        self.zookeeper_witness.reports_no_quorum = zookeeper.reports_no_quorum
+        self.zookeeper_witness.has_stopped = zookeeper.has_stopped
         if isinstance(self.topics, NamedTopicsPoller):
             self.zookeeper_witness.list_topics = self.topics.fetch_all_names
         self.state.pool.guard.read_registrations = lambda: self.zookeeper_witness.registrations(
             zookeeper.registrations
         )
         self._add_cross_check(self.zookeeper_witness)
-        if len(zookeeper._ensemble.addresses) > 1:
+        if len(zookeeper.ensemble.addresses) > 1:
             self._add_cross_check(EnsemblePoller(self.state, zookeeper))
 
     async def cross_check(self) -> None:

@@ -47,7 +47,7 @@ class FoundCluster:
     mode: Mode
     """KRaft if its controller has taken over and no broker is registered. A total outage would then look the same."""
 
-    def _require_zookeeper_mode(self) -> None:
+    def require_zookeeper_mode(self) -> None:
         """Raise ConfigError if the brokers can no longer be found through ZooKeeper."""
         if self.mode is Mode.KRAFT:
             raise ConfigError(

@@ -23,7 +23,7 @@ from ktui._adapters.zookeeper.config_branch import ConfigBranch
 from ktui._adapters.zookeeper.connection.ensemble import Ensemble
 from ktui._adapters.zookeeper.connection.protocol import OpenSession, SessionState, ZkSession
 from ktui._adapters.zookeeper.connection.reads import ZNodeReader
-from ktui._adapters.zookeeper.connection.server_status import _NO_QUORUM, ServerStatus, read_server_statuses
+from ktui._adapters.zookeeper.connection.server_status import NO_QUORUM, ServerStatus, read_server_statuses
 from ktui._adapters.zookeeper.connection.session import KazooSession
 from ktui._adapters.zookeeper.connection.srvr import SrvrQuery
 from ktui._adapters.zookeeper.connection.zk_config import NO_ZK_CONFIG, ZkConfig
@@ -95,12 +95,12 @@ class ZooKeeperSource:
         expected_cluster_id: Callable[[], str | None] = lambda: None,
     ) -> None:
         """Create the source without any I/O. `security_protocol` selects which broker listeners are shown."""
-        self._ensemble = ensemble
+        self.ensemble = ensemble
         self._config = config
         self._protocol = security_protocol
         self._open_session = open_session
         self._expected_cluster_id = expected_cluster_id
-        self._session: ZkSession | None = None
+        self.session: ZkSession | None = None
         self._report: SourceReporter | None = None
         self._followers: tuple[Follower, ...] = ()
         self._topics: TopicsFollower | None = None
@@ -109,7 +109,7 @@ class ZooKeeperSource:
         self._last_contact_at: float | None = None
         self._must_reread: set[str] = set()
         self._was_lost = False
-        self._has_started = asyncio.Event()
+        self.has_started = asyncio.Event()
         self._restart_requested = asyncio.Event()
         """Set when the whole cluster state must be reported again."""
         self._has_read = False
@@ -119,35 +119,35 @@ class ZooKeeperSource:
 
     async def server_statuses(self) -> list[ServerStatus]:
         """Query the state of each server in the connect string."""
-        return await read_server_statuses(self._ensemble, self._config)
+        return await read_server_statuses(self.ensemble, self._config)
 
-    async def _reports_no_quorum(self) -> bool:
+    async def reports_no_quorum(self) -> bool:
         """Return whether a server says that it has no quorum, and none serves."""
         try:
             async with asyncio.timeout(
-                _SINGLE_SERVER_TIMEOUT_S if len(self._ensemble.addresses) == 1 else None
+                _SINGLE_SERVER_TIMEOUT_S if len(self.ensemble.addresses) == 1 else None
             ):
                 servers = await self.server_statuses()
         except TimeoutError:
             return False
-        return any(each.detail == _NO_QUORUM for each in servers) and not any(
+        return any(each.detail == NO_QUORUM for each in servers) and not any(
             each.is_serving for each in servers
         )
 
     @property
-    def _is_disconnected(self) -> bool:
-        return self._session is not None and self._connection_failure_reason(self._session) is not None
+    def is_disconnected(self) -> bool:
+        return self.session is not None and self._connection_failure_reason(self.session) is not None
 
     @property
-    def _is_deserted(self) -> bool:
+    def is_deserted(self) -> bool:
         """Whether a KRaft controller has taken over, and no broker is registered any more."""
         return self._report is not None and self._report.reason(LEFT_ZOOKEEPER[0]) is not None
 
-    async def _has_stopped(self) -> bool:
+    async def has_stopped(self) -> bool:
         """Return whether the ensemble has served this process, and now every server refuses connections or hangs."""
         if not self._has_read:
             return False
-        queries = [SrvrQuery(address, self._config) for address in self._ensemble.addresses]
+        queries = [SrvrQuery(address, self._config) for address in self.ensemble.addresses]
         await asyncio.gather(*(daemon_thread.start(query.run, "zookeeper srvr") for query in queries))
         is_direct = self._config.via is None  # A tunnel can accept a connection that leads nowhere.
         return all(
@@ -155,13 +155,13 @@ class ZooKeeperSource:
             for query in queries
         )
 
-    async def _count_voters(self) -> int | None:
+    async def count_voters(self) -> int | None:
         """Return the number of voters in the ensemble, or None if its configuration cannot be read."""
-        if not isinstance(self._session, ZNodeReader):
+        if not isinstance(self.session, ZNodeReader):
             return None
         try:
             async with asyncio.timeout(RESPONSE_TIMEOUT_S):
-                return count_voters(await self._session._read_ensemble_config())
+                return count_voters(await self.session.read_ensemble_config())
         except (AdapterError, TimeoutError):
             return None
 
@@ -176,7 +176,7 @@ class ZooKeeperSource:
         topics = TopicsFollower(
             self._report, self._period_s, lambda: self._mark_part_loaded("topics"), members.wait_until_current
         )
-        topics.looked, self._topics = self._visible_topics, topics
+        topics.visible, self._topics = self._visible_topics, topics
         branches = (ConfigBranch(), AclBranch(), FeatureBranch())
         branch_followers = (BranchFollower(self._report, branch, topics.whole) for branch in branches)
         self._followers = (members, topics, *branch_followers)
@@ -189,14 +189,14 @@ class ZooKeeperSource:
     @property
     def _lacks_credentials(self) -> bool:
         """Return whether the ensemble has ended the session because it requires SASL."""
-        failure = None if self._session is None else self._session.failure
+        failure = None if self.session is None else self.session.failure
         return failure is not None and failure.kind is FailureKind.SASL_REQUIRED
 
     def set_visible_topics(self, topics: Collection[str]) -> None:
         """Set the topics that are read every period, however long a read of all topics takes."""
         self._visible_topics = tuple(topics)
         if self._topics is not None:
-            self._topics.looked = self._visible_topics
+            self._topics.visible = self._visible_topics
 
     def refresh(self) -> None:
         """Make every follower read its part again now."""
@@ -218,8 +218,8 @@ class ZooKeeperSource:
 
     def heard_at(self) -> float | None:
         """Return the `time.monotonic()` of the last response, or None if there has been none."""
-        if self._session is not None and self._session.heard_at is not None:
-            self._last_contact_at = self._session.heard_at
+        if self.session is not None and self.session.heard_at is not None:
+            self._last_contact_at = self.session.heard_at
         return self._last_contact_at
 
     def last_error(self) -> str | None:
@@ -234,7 +234,7 @@ class ZooKeeperSource:
         if None in (expected, found) or found == expected:
             return None
         return (
-            f"this ZooKeeper belongs to cluster {found}, not {expected}; check its address ({self._ensemble}) and "
+            f"this ZooKeeper belongs to cluster {found}, not {expected}; check its address ({self.ensemble}) and "
             "chroot"
         )
 
@@ -242,33 +242,33 @@ class ZooKeeperSource:
         """Read the cluster ID and broker IDs now, to prove that ZooKeeper responds. Raises AdapterError if it
         does not.
         """
-        if self._session is None:
+        if self.session is None:
             raise NoResponseError("no ZooKeeper session")
         # The first connection attempt may still be skipping a dead server of the ensemble.
-        if self._has_read and (reason := self._connection_failure_reason(self._session)) is not None:
+        if self._has_read and (reason := self._connection_failure_reason(self.session)) is not None:
             raise NoResponseError(reason)
-        return await read_registrations(self._session)
+        return await read_registrations(self.session)
 
     async def migration_znode(self) -> bytes | None:
         """Return the data of `/migration`, or None if it does not exist. Raises AdapterError if it is unreadable."""
         await self.registrations()
-        assert self._session is not None
-        node = await self._session.get(MIGRATION)
+        assert self.session is not None
+        node = await self.session.get(MIGRATION)
         return None if node is None else node.data
 
     async def is_claimed_by_kraft(self) -> bool:
         """Read whether a KRaft controller holds `/controller`. Raises AdapterError if it is unreadable."""
         await self.registrations()
-        assert self._session is not None
-        node = await self._session.get(CONTROLLER)
+        assert self.session is not None
+        node = await self.session.get(CONTROLLER)
         return node is not None and parse_controller(node.data).is_kraft
 
     async def pending_deletions(self) -> Collection[str] | None:
         """Return the topics that are marked for deletion, or None if they cannot be read."""
-        if self._session is None or self._is_deserted or self.wrong_cluster() is not None:
+        if self.session is None or self.is_deserted or self.wrong_cluster() is not None:
             return None
         try:
-            return await self._session.children(DELETE_TOPICS) or []
+            return await self.session.children(DELETE_TOPICS) or []
         except AdapterError:
             return None
 
@@ -289,9 +289,9 @@ class ZooKeeperSource:
                 ended.set()
             self._handle_session_state(state)
 
-        session = self._open_session(self._ensemble, self._config, on_state, self._dispatch_watch_event)
-        self._session = session
-        self._has_started.set()
+        session = self._open_session(self.ensemble, self._config, on_state, self._dispatch_watch_event)
+        self.session = session
+        self.has_started.set()
         session.start()
         coroutines: list[Coroutine[Any, Any, object]] = [
             self._supervise_follower(follower, session, gate) for follower in self._followers
@@ -377,8 +377,8 @@ class ZooKeeperSource:
             self._must_reread |= {"members", "topics"} if self._has_read else set()
         if state is SessionState.LOST:
             self._was_lost = True
-        if self._session is not None:
-            self._update_faults(self._session)
+        if self.session is not None:
+            self._update_faults(self.session)
 
     def _mark_part_loaded(self, part: str) -> None:
         """Record that a follower has read its whole part since connecting.
@@ -390,8 +390,8 @@ class ZooKeeperSource:
         self._must_reread.discard(part)
         if self._report is None or self._must_reread:
             return
-        if self._session is not None:
-            self._update_faults(self._session)
+        if self.session is not None:
+            self._update_faults(self.session)
         self._report.set_fault("answers", None)
         if self._was_lost:
             self._was_lost = False

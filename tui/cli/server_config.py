@@ -9,7 +9,7 @@ from ktui._adapters.authentication.security import KerberosLogin, PasswordLogin,
 from ktui._adapters.authentication.server_properties import ServerProperties
 from ktui._adapters.client.connections.config import ConnectionConfig
 from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.zookeeper.connection.zk_sasl import _unusable_reason
+from ktui._adapters.zookeeper.connection.zk_sasl import unusable_reason
 
 
 def with_server_config(target: ConnectionConfig, path: str) -> ConnectionConfig:
@@ -47,7 +47,7 @@ def server_config_notes(target: ConnectionConfig, path: str) -> Iterator[str]:
     yield f"Using the broker's own {used} from {path}. {mode}."
     if target.zookeeper and not target.zk_config:
         login = ServerProperties(path).zookeeper_login()
-        if login is not None and (reason := _unusable_reason(login)):
+        if login is not None and (reason := unusable_reason(login)):
             yield f"Reading ZooKeeper without SASL, because {reason}."
 
 

@@ -66,21 +66,21 @@ class SourceAccess:
 
     @property
     def reach(self) -> Reach:
-        return Reach.DOWN if self._has_failed or self._source._is_disconnected else Reach.READABLE
+        return Reach.DOWN if self._has_failed or self._source.is_disconnected else Reach.READABLE
 
     async def session(self) -> ZkSession | None:
         source = self._source
-        if source._is_disconnected and source.has_read_members:
+        if source.is_disconnected and source.has_read_members:
             return None
-        if self._has_failed or self._verified is None or self._verified is not source._session:
+        if self._has_failed or self._verified is None or self._verified is not source.session:
             try:
                 async with asyncio.timeout(2 * RESPONSE_TIMEOUT_S):  # It may have to skip a hung server.
-                    await source._has_started.wait()
+                    await source.has_started.wait()
                     found = (await source.registrations()).cluster_id
                 self._has_failed = None not in (found, self._cluster_id) and found != self._cluster_id
             except (AdapterError, TimeoutError):
                 self._has_failed = True
-            self._verified = None if self._has_failed else source._session
+            self._verified = None if self._has_failed else source.session
         return self._verified
 
     async def discard(self, session: ZkSession) -> None:

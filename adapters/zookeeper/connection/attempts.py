@@ -88,7 +88,7 @@ class ConnectAttempts:
             failure = ZooKeeperConnectError(str(progress.address), step, reason, _dial_error_kind(error))
             self._failures = {**self._failures, progress.address: failure}
 
-    def _rejected_without_sasl(self) -> None:
+    def rejected_without_sasl(self) -> None:
         """Record that the connected server has ended the session, because it was not authenticated."""
         if self.peer is not None:
             (_, port), host = self.peer

@@ -24,7 +24,7 @@ class Ensemble:
         return ",".join(map(str, self.addresses)) + self.chroot
 
     @property
-    def _chroot_lists_servers(self) -> bool:
+    def chroot_lists_servers(self) -> bool:
         """Return whether the chroot was repeated after each address, so that it contains the later ones."""
         return "," in self.chroot
 

@@ -66,11 +66,11 @@ class ChangedPaths:
         self._loop.call_soon(self._deliver)
 
 
-def resolve_future(question: asyncio.Future[Any], answer: Any, error: Exception | None) -> None:
+def resolve_future(future: asyncio.Future[Any], response: Any, error: Exception | None) -> None:
     """Set a future's result or exception, unless it is already done. Call this on the event loop."""
-    if question.done():
+    if future.done():
         return
     if error is None:
-        question.set_result(answer)
+        future.set_result(response)
     else:
-        question.set_exception(error)
+        future.set_exception(error)

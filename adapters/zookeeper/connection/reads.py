@@ -70,7 +70,7 @@ class ZNodeReader(ABC):
             if not watch or await self._request_exists(full_path, watch=True) is None:
                 return None
 
-    async def _read_ensemble_config(self) -> bytes:
+    async def read_ensemble_config(self) -> bytes:
         """Return the list of servers, which lies outside any chroot. It is empty before ZooKeeper 3.5."""
         self._require_connection()
         response = await self._request_data("/zookeeper/config", watch=False)

@@ -12,7 +12,7 @@ from ktui._adapters.zookeeper.connection.ensemble import Ensemble
 from ktui._adapters.zookeeper.connection.srvr import SrvrQuery
 from ktui._adapters.zookeeper.connection.zk_config import ZkConfig
 
-_NO_QUORUM: Final = "running, but not in a quorum"
+NO_QUORUM: Final = "running, but not in a quorum"
 
 
 class ServerStatus(NamedTuple):
@@ -44,7 +44,7 @@ def _read_status(address: Address, config: ZkConfig) -> ServerStatus:
     query = SrvrQuery(address, config)
     query.run()
     if query.is_serving is not None:
-        return ServerStatus(address, query.is_serving, query.failure or query.role or _NO_QUORUM)
+        return ServerStatus(address, query.is_serving, query.failure or query.role or NO_QUORUM)
     is_forbidden = b"whitelist" in query.response
     reason = "srvr is not in 4lw.commands.whitelist" if is_forbidden else "no valid response to srvr"
     return ServerStatus(address, None, f"unknown: {reason}")

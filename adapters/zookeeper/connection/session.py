@@ -147,7 +147,7 @@ class _TrackingConnectionHandler(ConnectionHandler):  # type: ignore[misc]
     def _read_response(self, header: Any, buffer: bytes, offset: int) -> Any:
         """End the session if the server requires SASL. kazoo would reconnect at once, and be rejected again."""
         if header.err == SessionClosedRequireSaslError.code:
-            self._attempts._rejected_without_sasl()
+            self._attempts.rejected_without_sasl()
             raise AuthFailedError
         return super()._read_response(header, buffer, offset)
 
@@ -346,7 +346,7 @@ class KazooSession(ZNodeReader):
         with contextlib.suppress(AuthorizationError):
             while await self._request_exists(self._ensemble.path("/"), watch=False) is None:
                 reason = f"the chroot {self._ensemble.chroot} does not exist in this ZooKeeper ensemble"
-                if self._ensemble._chroot_lists_servers:
+                if self._ensemble.chroot_lists_servers:
                     reason += " (write the chroot once, after the last address: HOST:PORT,HOST:PORT/CHROOT)"
                 self._no_chroot = ZooKeeperConnectError(
                     str(self._ensemble), ConnectStep.PROTOCOL, reason, FailureKind.OTHER

@@ -115,18 +115,18 @@ def decode_watch_path(event: bytes, offset: int) -> str:
         raise ProtocolError(f"malformed watch event from ZooKeeper: {error}") from error
 
 
-def decode_nodes(answer: bytes, offset: int = 0) -> list[ZNode]:
+def decode_nodes(response: bytes, offset: int = 0) -> list[ZNode]:
     """Decode all znodes of a multiRead response from `offset`, in request order. Raises ProtocolError."""
-    return decode_node_batch(answer, offset)[0]
+    return decode_node_batch(response, offset)[0]
 
 
-def decode_node_batch(answer: bytes, offset: int = 0, most: int = -1) -> tuple[list[ZNode], int]:
+def decode_node_batch(response: bytes, offset: int = 0, most: int = -1) -> tuple[list[ZNode], int]:
     """Decode up to `most` znodes of a multiRead response, and return them with the next offset.
 
     Raises ProtocolError if the response is malformed.
     """
     try:
-        return _unpack_nodes(answer, offset, most)
+        return _unpack_nodes(response, offset, most)
     except (ValueError, struct_error) as error:
         raise ProtocolError(f"malformed response from ZooKeeper: {error}") from error
 
@@ -153,18 +153,18 @@ def _unpack_nodes(response: bytes, offset: int, limit: int) -> tuple[list[ZNode]
     return nodes, offset
 
 
-def decode_get_data(answer: bytes) -> ZNode:
+def decode_get_data(response: bytes) -> ZNode:
     """Decode a getData response into a `ZNode`."""
-    (length,) = _INT.unpack_from(answer, 0)
+    (length,) = _INT.unpack_from(response, 0)
     stop = _INT.size + max(length, 0)
-    czxid, mzxid, mtime, version, pzxid = _STAT.unpack_from(answer, stop)
-    return ZNode(answer[_INT.size : stop], version, czxid, mzxid, 0, mtime, pzxid)
+    czxid, mzxid, mtime, version, pzxid = _STAT.unpack_from(response, stop)
+    return ZNode(response[_INT.size : stop], version, czxid, mzxid, 0, mtime, pzxid)
 
 
-def build_multi_read_response(answers: Iterable[bytes | int]) -> bytes:
+def build_multi_read_response(responses: Iterable[bytes | int]) -> bytes:
     """Combine single getData results (raw bytes or error codes) into one multiRead response."""
     parts: list[bytes] = []
-    for response in answers:
+    for response in responses:
         if isinstance(response, int):
             parts += (_HEADER.pack(-1, 0, response), _INT.pack(response))
         else:
@@ -173,16 +173,16 @@ def build_multi_read_response(answers: Iterable[bytes | int]) -> bytes:
     return b"".join(parts)
 
 
-def decode_children(answer: bytes, offset: int = _INT.size, most: int = -1) -> tuple[list[str], int]:
+def decode_children(response: bytes, offset: int = _INT.size, most: int = -1) -> tuple[list[str], int]:
     """Decode up to `most` names of a getChildren response from `offset`, and return them with the next offset.
 
     The last name is followed only by the 68 bytes of the znode's stat.
     """
     names: list[str] = []
-    end = len(answer) - _STAT.size
+    end = len(response) - _STAT.size
     while offset < end and len(names) != most:
-        (length,) = _INT.unpack_from(answer, offset)
+        (length,) = _INT.unpack_from(response, offset)
         offset += _INT.size
-        names.append(answer[offset : offset + length].decode(errors="replace"))
+        names.append(response[offset : offset + length].decode(errors="replace"))
         offset += length
     return names, offset

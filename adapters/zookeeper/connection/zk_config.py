@@ -29,7 +29,7 @@ from ktui._adapters.common.java_properties import (
 from ktui._adapters.common.secret import Secret
 from ktui._adapters.common.text_files import read_text
 from ktui._adapters.tunnels.tunnel import Tunnel
-from ktui._adapters.zookeeper.connection.zk_sasl import INLINE, ZkSasl, _unusable_reason, parse_zk_sasl
+from ktui._adapters.zookeeper.connection.zk_sasl import INLINE, ZkSasl, parse_zk_sasl, unusable_reason
 from ktui._frozen import frozen
 
 if TYPE_CHECKING:
@@ -119,7 +119,7 @@ def load_target_zk_config(target: ConnectionConfig) -> ZkConfig:
 
     server = ServerProperties(target.server_config)
     entries, login = server.zookeeper_tls(), server.zookeeper_login()
-    if login is not None and _unusable_reason(login) is None:
+    if login is not None and unusable_reason(login) is None:
         entries[INLINE] = PropertyEntry(format_jaas(LoginModule("DigestLoginModule", login.options)), 0)
     return replace(_build_config(entries, server.path), via=target.via)
 

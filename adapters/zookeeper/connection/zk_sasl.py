@@ -76,7 +76,7 @@ def _is_installed() -> bool:
     return find_spec(_PACKAGE) is not None
 
 
-def _unusable_reason(module: LoginModule) -> str | None:
+def unusable_reason(module: LoginModule) -> str | None:
     """Return why ktui cannot authenticate with a broker's own login module, or None if it can."""
     # ZooKeeper's client uses DIGEST-MD5 with any module that has a password. Brokers often name PlainLoginModule.
     if "password" not in module.options:

@@ -91,9 +91,9 @@ class PartitionStateColumns(NamedTuple):
         )
 
 
-def decode_partition_states(answer: bytes, offset: int) -> PartitionStateColumns:
+def decode_partition_states(response: bytes, offset: int) -> PartitionStateColumns:
     """Decode the partition states in a multiRead response from `offset` to its end. Raises ProtocolError."""
-    return _decode_with_regex(answer, offset) or _decode_individually(answer, offset)
+    return _decode_with_regex(response, offset) or _decode_individually(response, offset)
 
 
 def _decode_with_regex(response: bytes, offset: int) -> PartitionStateColumns | None:

@@ -110,7 +110,7 @@ class TopicsFollower:
     """A follower that keeps all topics and partition states up to date and reports their changes.
 
     One task runs it. Other tasks on the same event loop may use `path_changed`, `hurry`, `refresh` and
-    `looked`.
+    `visible`.
     """
 
     def __init__(
@@ -147,7 +147,7 @@ class TopicsFollower:
         self._hurry_until = 0.0
         self._is_first_round = True
         self._unsettled: dict[str, int] = {}
-        self.looked: Collection[str] = ()
+        self.visible: Collection[str] = ()
         """The visible topics, which are polled with priority."""
         self.cluster_id: str | None = None
         """The cluster ID, which is read before anything is reported, or None if it cannot be read."""
@@ -352,7 +352,7 @@ class TopicsFollower:
         self._priority_read_at = now
         unsettled = [name for name, reads_left in self._unsettled.items() if reads_left > 0]
         self._unsettled.update((name, self._unsettled[name] - 1) for name in unsettled)
-        names = dict.fromkeys((*unsettled, *self.looked))
+        names = dict.fromkeys((*unsettled, *self.visible))
         for request in self._store.requests_for_topics(names, MAX_PRIORITY_NODES):
             await self._send_request(pipeline, request)
         await self._drain_pipeline(pipeline)
@@ -363,7 +363,7 @@ class TopicsFollower:
             return None
         if any(reads_left > 0 for reads_left in self._unsettled.values()):
             return UNSETTLED_S
-        return self.period_s if self.looked and self._round is not None else None
+        return self.period_s if self.visible and self._round is not None else None
 
     async def _send_request(self, pipeline: ReadPipeline, request: NodesRequest) -> None:
         """Send a request through the pipeline, first applying the oldest response if the pipeline is full."""

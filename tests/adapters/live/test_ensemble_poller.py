@@ -40,7 +40,7 @@ async def test_ensemble_is_a_warning_only_if_the_next_failure_loses_its_majority
     history: str, voters: int | None, expected: list[str]
 ) -> None:
     polled, events = state(Mode.ZOOKEEPER)
-    zookeeper = Mock(last_error=lambda: None, _count_voters=AsyncMock(return_value=voters))
+    zookeeper = Mock(last_error=lambda: None, count_voters=AsyncMock(return_value=voters))
     poller = EnsemblePoller(polled, zookeeper)
     for letters in history.split():
         servers = [ServerStatus(Address(f"z{n}", 2181), *STATES[each]) for n, each in enumerate(letters)]

@@ -29,7 +29,7 @@ from ktui._adapters.polling.scope import WHOLE_CLUSTER
 from ktui._adapters.polling.zookeeper_witness import ZooKeeperWitnessPoller
 from ktui._adapters.problems.recovery import recovery_steps
 from ktui._adapters.zookeeper.connection.ensemble import parse_ensemble
-from ktui._adapters.zookeeper.connection.server_status import _NO_QUORUM, ServerStatus
+from ktui._adapters.zookeeper.connection.server_status import NO_QUORUM, ServerStatus
 from ktui._adapters.zookeeper.source import ZooKeeperSource
 from ktui._tui.cli.cluster.status_check import StatusReport
 from ktui._tui.cli.printing import print_read_failures
@@ -91,12 +91,12 @@ async def test_no_broker_is_asked_if_the_ensemble_itself_reports_that_it_has_no_
     servers: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     ensemble = parse_ensemble(servers, "-z")
-    statuses = [ServerStatus(address, False, _NO_QUORUM) for address in ensemble.addresses]
+    statuses = [ServerStatus(address, False, NO_QUORUM) for address in ensemble.addresses]
     monkeypatch.setattr(ZooKeeperSource, "server_statuses", AsyncMock(return_value=statuses))
     polled, _ = state(Mode.ZOOKEEPER)
     pool = polled.pool = Mock()
     poller = ZooKeeperWitnessPoller(polled, lambda: kraft([topic("orders", 1)]))
-    poller.reports_no_quorum = ZooKeeperSource(ensemble)._reports_no_quorum
+    poller.reports_no_quorum = ZooKeeperSource(ensemble).reports_no_quorum
 
     assert await poller.is_zookeeper_working() is False
     assert pool.mock_calls == []

@@ -144,12 +144,12 @@ async def _check_zookeeper(
     protocol = str(target.security_for_brokers().protocol)
     found = await look_up_cluster(ensemble, config, security_protocol=protocol, timeout_s=target.timeout_s)
     if not target.bootstrap_servers:
-        found._require_zookeeper_mode()
+        found.require_zookeeper_mode()
     emit(
         f"  zookeeper  {ensemble}: cluster {found.cluster_id or 'ID unknown'}, "
         f"{counted(len(found.brokers), 'broker')} with a {protocol} listener"
     )
-    if ensemble._chroot_lists_servers:
+    if ensemble.chroot_lists_servers:
         emit(
             f"  {'':<10} warning: the brokers use only {', '.join(map(str, ensemble.addresses))}, because everything "
             "from the first slash is the chroot. Do not change that path, which holds the cluster's metadata."
