@@ -88,7 +88,7 @@ def _records_advice(state: ConsoleState, subject: str) -> Line:
             "This topic has no sample records. Press ",
             *_press(state.key(ScreenName.TAIL), "and select payments."),
         )
-    if state._tail is not None and state._tail.is_pinned:
+    if state.tail is not None and state.tail.is_pinned:
         return line(
             "The tail is pinned. Press ", *_press(state.key("brokers"), "to watch the brokers above it.")
         )

@@ -102,7 +102,7 @@ class TopicReviewer:
         results = await run_steps(judge_topics(topics, cluster))
         self._show_step(5, "sampling the keys of skewed topics")
         known = [finding for finding in results if finding.kind is not FindingKind.UNKNOWN]
-        findings = await with_skew_causes(self._pool, self._snapshot.topics, known, _target=self._config)
+        findings = await with_skew_causes(self._pool, self._snapshot.topics, known, target=self._config)
         unknown = tuple(finding for finding in results if finding.kind is FindingKind.UNKNOWN)
         faults = tuple(self._faults)
         return TopicReview(cluster.now_ms, self._idle_ms, len(topics), findings, unknown, faults, end_offsets)

@@ -19,7 +19,7 @@ _LIMITS: Final = SampleLimits(records=5_000, bytes=8 << 20, seconds=8.0)
 
 
 async def with_skew_causes(
-    pool: LinkPool, topics: TopicMap, findings: Sequence[Finding], *, _target: ConnectionConfig | None = None
+    pool: LinkPool, topics: TopicMap, findings: Sequence[Finding], *, target: ConnectionConfig | None = None
 ) -> tuple[Finding, ...]:
     """Return the findings with a sample, or the reason why there is none, for the most skewed topics."""
     skews = {index: f.evidence for index, f in enumerate(findings) if isinstance(f.evidence, Skew)}
@@ -34,9 +34,9 @@ async def with_skew_causes(
         skew, topic = skews[index], topics.get(findings[index].topic)
         assert topic is not None
         try:
-            _reject_masked_keys(_target, topic.name)
+            _reject_masked_keys(target, topic.name)
             stats = await sample_keys(pool, topic, _LIMITS, windows_s=(skew.window_ms / 1000,))
-            _reject_masked_keys(_target, topic.name, stats.keys)
+            _reject_masked_keys(target, topic.name, stats.keys)
         except AdapterError as error:
             skew = replace(skew, sample_error=str(error))
         else:

@@ -65,7 +65,7 @@ class PageStack:
         if place != self.here:
             self._move_to([*self._locations, place])
 
-    def _switch_tab(self, place: Location) -> None:
+    def switch_tab(self, place: Location) -> None:
         """Replace the current location with another tab of the same page."""
         self._locations = [*self._locations[:-1], place]
 
@@ -75,7 +75,7 @@ class PageStack:
             self._move_to(self._locations[:-1])
         return self.here
 
-    def _swap(self) -> bool:
+    def swap(self) -> bool:
         """Return to the previous screen with its history, and return whether there is one."""
         if self._previous:
             self._locations, self._previous = self._previous, self._locations

@@ -12,8 +12,8 @@ from typing import TYPE_CHECKING, Final
 
 from ktui._adapters.acls.model import ResourceKind
 from ktui._tui.actions.required_permissions import (
-    _CONFIGS_OF_GROUP,
     CONFIGS_OF_CLUSTER,
+    CONFIGS_OF_GROUP,
     CONFIGS_OF_TOPIC,
     DESCRIBE_CLUSTER,
     DESCRIBE_GROUP,
@@ -66,7 +66,7 @@ MONITORING_PERMISSIONS: Final = (
     DESCRIBE_TOPIC,
     CONFIGS_OF_TOPIC,
     DESCRIBE_GROUP,
-    _CONFIGS_OF_GROUP,
+    CONFIGS_OF_GROUP,
     DESCRIBE_CLUSTER,
     CONFIGS_OF_CLUSTER,
 )

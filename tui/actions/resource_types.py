@@ -32,22 +32,22 @@ SAMPLE_COMMANDS: Final = frozenset(
 """The commands that work in the demo, but in no other replay."""
 
 
-def resource_type_of(thing: Resource | None) -> ResourceType | None:
+def resource_type_of(resource: Resource | None) -> ResourceType | None:
     """Return the type of a resource, or None if there is no resource."""
-    return None if thing is None else _BY_NAME[thing.kind]
+    return None if resource is None else _BY_NAME[resource.kind]
 
 
-def resolve_command(command: Command, thing: Resource | None, listed: str = "") -> Command:
+def resolve_command(command: Command, resource: Resource | None, listed: str = "") -> Command:
     """Return the version of a generic command for the selected resource, or the command itself if there is none.
 
     For example, `delete` resolves to `delete-group` on a group. `listed` names the resource type to use when a
     list is empty.
     """
-    kind = resource_type_of(thing) or _BY_NAME.get(listed)
+    kind = resource_type_of(resource) or _BY_NAME.get(listed)
     return command if kind is None else kind.specialized_command(command.name) or command
 
 
-def resource_at(place: Location | None, picture: ClusterState) -> Resource | None:
+def resource_at(place: Location | None, state: ClusterState) -> Resource | None:
     """Return the resource that a location shows, or None if the location is not a resource's detail screen."""
     for kind in KINDS:
         if (
@@ -56,13 +56,13 @@ def resource_at(place: Location | None, picture: ClusterState) -> Resource | Non
             and place.screen == kind.page
             and place.subject is not None
         ):
-            return kind.find_resource(str(place.subject), picture)
+            return kind.find_resource(str(place.subject), state)
     return None
 
 
-def troubleshooting_commands(thing: Resource | None) -> frozenset[str]:
+def troubleshooting_commands(resource: Resource | None) -> frozenset[str]:
     """Return the names of the commands to suggest when this resource has a problem."""
-    kind = resource_type_of(thing)
+    kind = resource_type_of(resource)
     return (
         frozenset()
         if kind is None

@@ -37,7 +37,7 @@ from ktui._tui.application.dialog_mixin import DialogMixin
 from ktui._tui.application.dispatch import CommandDispatcher
 from ktui._tui.application.heartbeat import Heartbeat
 from ktui._tui.application.history_pins import HistoryPins
-from ktui._tui.application.notifications import _show_interruptions
+from ktui._tui.application.notifications import show_interruptions
 from ktui._tui.application.pinned_tail import PinnedTail, tail_segments
 from ktui._tui.application.preload import preload_screens
 from ktui._tui.application.redraw_schedule import RedrawSchedule
@@ -202,7 +202,7 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
         if self._heartbeat is not None:
             self._heartbeat.stop()
         self.state.past_traffic.stop()
-        self.state._memory.close()
+        self.state.memory.close()
         if not self.wants_another_cluster:  # The cluster list keeps using the feed.
             self.state.feed.stop(0)
 
@@ -228,20 +228,20 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
         arrived, shown = self._mailbox.take(), self.state.cluster_state
         if arrived is None:
             return
-        is_displayed = self.state.take(picture := arrived.picture)
+        is_displayed = self.state.take(state := arrived.picture)
         if self.state.settings.mask_rules != self._mask_rules:
             self._mask_rules = self.state.settings.mask_rules
             self.call_next(self._apply_masks)
         if not is_displayed:
             return
-        if self._preload_timer is not None and picture.snapshot.is_loaded:
+        if self._preload_timer is not None and state.snapshot.is_loaded:
             self.call_after_refresh(self._load_other_screens)
-        if not is_same_except_quorum(shown.snapshot, picture.snapshot):
+        if not is_same_except_quorum(shown.snapshot, state.snapshot):
             self.show_all()
-        elif not picture.is_same(replace(shown, snapshot=picture.snapshot)):
+        elif not state.is_same(replace(shown, snapshot=state.snapshot)):
             if arrived.is_only_later:
                 self._redraw_schedule.mark_idle()
-            elif not self._has_only_hidden_changes(shown, picture):
+            elif not self._has_only_hidden_changes(shown, state):
                 self._redraw_schedule.mark_drawn()
                 self._redraw_live_values()
         elif self.state.player is not None:
@@ -249,7 +249,7 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
 
     async def _apply_masks(self) -> None:
         """Replace the views, whose decoders have the masks from before the cluster was identified."""
-        outdated, self.state._tail = self.pages._forget_record_views(), None
+        outdated, self.state.tail = self.pages._forget_record_views(), None
         if self.pages.view in outdated:
             await self.show_place(self.page_stack.here)
         await self.pages.remove_children(outdated)
@@ -273,8 +273,8 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
 
     def show_header(self, *, with_tabs: bool = True) -> None:
         """Update the header, the pinned tail, the browser tab and, if `with_tabs` is set, the tab bar."""
-        surroundings = self.state.surroundings(self.size.width)
-        *facts, age = header_segments(self.state.snapshot, surroundings)
+        context = self.state.header_context(self.size.width)
+        *facts, age = header_segments(self.state.snapshot, context)
         tail = tail_segments(self.state, self.size.width)
         self.header.show((*facts, *tail, age))
         self._pinned_tail.follow(self.state)
@@ -286,7 +286,7 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
 
             self._demo_hint.show(demo_hint(self.state, self.page_stack))
         if self._tab is not None:
-            self._tab.follow(surroundings, self.pages.view._linked_location(self.page_stack.here))
+            self._tab.follow(context, self.pages.view._linked_location(self.page_stack.here))
         if with_tabs:
             offered = available_commands(self, [BY_NAME[screen.name] for screen in NUMBERED])
             self.tab_bar.update_tabs(self.state, offered, self.page_stack.places)
@@ -297,7 +297,9 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
 
     def _dialog_title(self) -> tuple[StatusSegment, ...]:
         """Return the header for a dialog. It always names the cluster, because the user is about to change it."""
-        return header_segments(self.state.snapshot, self.state.surroundings(self.size.width), keeps_name=True)
+        return header_segments(
+            self.state.snapshot, self.state.header_context(self.size.width), keeps_name=True
+        )
 
     def _show_prompt_keys(self) -> None:
         """Show the keys of the open prompt, or the words that complete the filter if there are any."""
@@ -364,9 +366,9 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
         if not self._is_waiting:
             self._apply_pending_state()
         if not self._is_leaving:  # Otherwise the next screen or the exit reports them.
-            _show_interruptions(self)
-        if self.state._memory.poll():
-            self.command_bar._prepend_history(self.state._memory.commands)
+            show_interruptions(self)
+        if self.state.memory.poll():
+            self.command_bar._prepend_history(self.state.memory.commands)
             self.show_all()
         has_lock_changed = self.state.settings.may_change is not self._may_change
         if has_lock_changed:
@@ -424,7 +426,7 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
 
     @on(TopicGone)
     async def _handle_topic_gone(self, event: TopicGone) -> None:
-        await self.dispatch._leave_deleted_topic(event.name)
+        await self.dispatch.leave_deleted_topic(event.name)
 
     @on(PinChanged)
     def _handle_pin_changed(self) -> None:
@@ -517,7 +519,7 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
         """Exit at the user's request, after a confirmation if that would interrupt running work."""
         self._confirm_leaving(lambda: self.leave(0), is_switch=False)
 
-    def _switch_cluster(self) -> None:
+    def switch_cluster(self) -> None:
         """Leave for another cluster, after a confirmation if that would interrupt running work."""
         if self.state.settings.leads_back or not running_work():  # A replay only returns to its live console.
             self.leave_for_another()
@@ -605,7 +607,7 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
             entered = parse(event.text, self.state.newest)
             await self.dispatch.run_typed(entered)
             if (text := navigation_text(entered, self.state.newest.topics)) is not None:
-                self.state._memory.note_command(text)
+                self.state.memory.note_command(text)
         except CommandError as error:
             self.refuse(str(error))
         self.show_keys()

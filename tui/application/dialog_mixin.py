@@ -31,15 +31,15 @@ class DialogMixin(OrderedKeysApp[Any], NotifyingApp):
         """Start a worker that opens the dialog for a change to the selection."""
         from ktui._tui.dialogs.opening import open_change
 
-        self._start_dialog_worker(open_change(cast("DialogHost", self), command, chosen), command.name)
+        self.start_dialog_worker(open_change(cast("DialogHost", self), command, chosen), command.name)
 
     def toggle_lock(self) -> None:
         """Start a worker that locks changes or opens the dialog to unlock them."""
         from ktui._tui.dialogs.unlock import toggle_lock
 
-        self._start_dialog_worker(toggle_lock(cast("DialogHost", self)), "lock")
+        self.start_dialog_worker(toggle_lock(cast("DialogHost", self)), "lock")
 
-    def _start_dialog_worker(self, work: Coroutine[Any, Any, None], group: str) -> None:
+    def start_dialog_worker(self, work: Coroutine[Any, Any, None], group: str) -> None:
         """Run a coroutine that opens dialogs in a worker, and track it so that keys are buffered."""
         self._opening = self.run_worker(work, group=group, exit_on_error=False)
 

@@ -85,7 +85,7 @@ class CommandHost(Protocol):
     async def action_quit(self) -> None:
         """Exit at the user's request, after a confirmation if that would interrupt running work."""
 
-    def _switch_cluster(self) -> None:
+    def switch_cluster(self) -> None:
         """Leave for another cluster, after a confirmation if that would interrupt running work."""
         self.leave_for_another()
 
@@ -101,7 +101,7 @@ class CommandHost(Protocol):
     def open_change(self, command: Command, chosen: Selection) -> None:
         """Open the dialog for a change to the selection."""
 
-    def _start_dialog_worker(self, work: Coroutine[Any, Any, None], group: str) -> None:
+    def start_dialog_worker(self, work: Coroutine[Any, Any, None], group: str) -> None:
         """Run a coroutine that opens dialogs."""
 
 
@@ -122,7 +122,7 @@ class CommandDispatcher:
             "filter": host.open_filter,
             "command": lambda: self._open_command_bar(""),
             "help": host.show_help,
-            "clusters": host._switch_cluster,
+            "clusters": host.switch_cluster,
             "repaint": lambda: getattr(host, "repaint", host.show_all)(),
             "suspend": host.action_suspend_process,
             "pause": self._toggle_pause,
@@ -180,7 +180,7 @@ class CommandDispatcher:
         if command.opens_dialog:
             self._open_change_dialog(command)
         elif name in self._host.pages.view._commands_with_choice():
-            self._host._start_dialog_worker(self._pick_and_go(name), name)
+            self._host.start_dialog_worker(self._pick_and_go(name), name)
         elif (place := target_location(self._host, command) or self._screen_location(name)) is not None:
             await (self._restart_at if command.starts_over else self.go)(place)
             # A user who opens a whole list does not expect the filter of an earlier task.
@@ -192,7 +192,7 @@ class CommandDispatcher:
         elif command.argument.is_required:
             self._open_command_bar(f"{command.aliases[0]} ")
         elif (
-            tail := self._host.state._tail
+            tail := self._host.state.tail
         ) and name in tail.commands() - self._host.pages.view.offered_commands():
             self._host.remark(tail.run_command(name))
             self._host.show_all()
@@ -355,7 +355,7 @@ class CommandDispatcher:
             return
         stack, page = self._host.page_stack, page_at(place)
         if page is not None and page == page_at(stack.here):
-            stack._switch_tab(place)
+            stack.switch_tab(place)
         else:
             stack.go(place)
         await self._show(place)
@@ -368,7 +368,7 @@ class CommandDispatcher:
             self._last_locations[place.screen] = place
         await self._host.show_place(place)
 
-    async def _leave_deleted_topic(self, name: str) -> None:
+    async def leave_deleted_topic(self, name: str) -> None:
         """Remove a deleted topic's screens from the history. If one is displayed, go to Topics or the review."""
         stack, before = self._host.page_stack, self._host.page_stack.here
         places = [Location(screen.name, name) for screen in SCREENS.values() if screen.shows_one_topic]
@@ -402,7 +402,7 @@ class CommandDispatcher:
 
     async def _show_last_screen(self) -> None:
         """Switch to the screen that was shown before this one, as it was left."""
-        if self._host.page_stack._swap():
+        if self._host.page_stack.swap():
             await self._show(self._host.page_stack.here)
         else:
             self._host.remark("No other screen has been opened yet.")

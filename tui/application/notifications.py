@@ -100,7 +100,7 @@ class NotifyingApp(App[Any]):
         return [*getattr(self, "_notifications", ())] if hasattr(self, "_unnotify") else []
 
 
-def _show_interruptions(app: App[Any]) -> None:
+def show_interruptions(app: App[Any]) -> None:
     """Show a warning for each change, backup or export that was cut short. The app need not be running yet."""
     for title, _, message in take_interruptions():
         app.notify(

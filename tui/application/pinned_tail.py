@@ -21,7 +21,7 @@ class PinnedTail(LinesPanel):
 
     def follow(self, state: ConsoleState) -> None:
         """Show the pinned tail, or hide the pane if there is none or the Records screen shows it."""
-        tail = state._tail
+        tail = state.tail
         if tail is None:
             return
         tail.divide_rate_limit()  # A tail can end by itself while no screen shows it.
@@ -36,7 +36,7 @@ class PinnedTail(LinesPanel):
 
 def tail_segments(state: ConsoleState, width: int) -> tuple[StatusSegment, ...]:
     """Return the header's note of a running tail. It is never dropped, because the tail puts load on the brokers."""
-    topics = () if state._tail is None else state._tail.background_topics()
+    topics = () if state.tail is None else state.tail.background_topics()
     if not topics:
         return ()
     text = (

@@ -53,8 +53,8 @@ def _create_replay_app(live: KtuiApp, past: OpenedRecording) -> KtuiApp:
 def _current_settings(app: KtuiApp) -> ConsoleSettings:
     """Return the application's settings with the theme and time zone that the user has chosen since startup."""
     settings = app.state.settings
-    look = replace(settings.look, theme=app.theme)
-    return replace(settings, look=look, uses_utc=app.state.times.is_utc, first_topic=None)
+    appearance = replace(settings.look, theme=app.theme)
+    return replace(settings, look=appearance, uses_utc=app.state.times.is_utc, first_topic=None)
 
 
 def _root_screen(app: KtuiApp) -> str:

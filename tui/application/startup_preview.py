@@ -76,31 +76,31 @@ class StartupPreview:
             finally:
                 self._is_drawn.set()
 
-    def _recognize_profiles(self, target: ConnectionConfig) -> None:
+    def recognize_profiles(self, target: ConnectionConfig) -> None:
         """Show the profile that the cluster turns out to belong to, and its safeguards, as the console will."""
         from ktui._adapters.changes.lock import WriteLock
         from ktui._tui.console.settings import ConsoleSettings  # Slow, and most targets do not need it.
 
         header = self._header_context
         self._settings = ConsoleSettings(
-            header.name, lock=WriteLock(is_locked=header.is_locked), _target=target
+            header.name, lock=WriteLock(is_locked=header.is_locked), target=target
         )
 
     def _header_for(self, cluster_id: str | None) -> HeaderContext:
         if self._settings is None:
             return self._header_context
-        settings = self._settings._for_cluster(cluster_id)
+        settings = self._settings.for_cluster(cluster_id)
         return replace(
             self._header_context,
-            name=settings._shown_name,
+            name=settings.shown_name,
             environment=settings.environment,
             color=settings.color,
             is_read_only=settings.is_read_only,
             is_locked=settings.lock.is_locked,
-            _skips_safeguards=settings._skips_safeguards,
+            skips_safeguards=settings.skips_safeguards,
         )
 
-    def _wait_for_topics(self) -> None:
+    def wait_for_topics(self) -> None:
         """Wait briefly for the topic list, if there is one. Importing Textual meanwhile would compete for the GIL."""
         if self._has_topics:
             self._is_drawn.wait(_TOPICS_WAIT_S)
@@ -115,13 +115,13 @@ class StartupPreview:
     def _preview_lines(self, state: ClusterState) -> Iterator[Line]:
         """Yield the header line and, if enabled, the topic list."""
         snapshot = state.snapshot
-        surroundings = replace(
+        context = replace(
             self._header_for(snapshot.cluster_id),
             verdict=health_verdict(snapshot, state.problems, now=snapshot.taken_at),
             problems=state.problems.problems,
             width=self._columns,
         )
-        yield arrange(header_segments(snapshot, surroundings), self._columns)
+        yield arrange(header_segments(snapshot, context), self._columns)
         if self._has_topics:
             yield ()
             yield from self._topic_lines(state)
@@ -131,11 +131,11 @@ class StartupPreview:
         topics, width = state.snapshot.topics, self._columns - SCROLLBAR
         held, column = TopicColumnWidths.from_snapshot(state.snapshot), default_sort_column(topics)
         spark_width = fitting_spark_width(self._columns, held, column)
-        look = replace(
+        context = replace(
             TopicRowContext.from_snapshot(state.snapshot, state.problems),
             rates=RateRenderer(spark_width=spark_width),
         )
-        rows = TopicRows(initial_topic_index(topics), look)
+        rows = TopicRows(initial_topic_index(topics), context)
         names = TableNames(rows)
         placed = lay_out_names(
             keeping_optional_columns(columns(spark_width, held), self._columns, held, column),
@@ -163,7 +163,7 @@ def create_startup_preview(
     is_large_enough = size.columns >= MIN_TERMINAL_SIZE[0] and size.lines >= MIN_TERMINAL_SIZE[1]
     if terminal.is_served() or charset is not Charset.UNICODE or not is_large_enough:
         return None
-    surroundings = HeaderContext(
+    context = HeaderContext(
         name,
         target.environment,
         target.color,
@@ -171,9 +171,7 @@ def create_startup_preview(
         is_locked,
         age=age_line(0.0, period_s=1.0),
     )
-    preview = StartupPreview(
-        surroundings, size, has_topics=has_topics, has_colours=not terminal.has_no_colour()
-    )
+    preview = StartupPreview(context, size, has_topics=has_topics, has_colours=not terminal.has_no_colour())
     if target.guarded_profiles:
-        preview._recognize_profiles(target)
+        preview.recognize_profiles(target)
     return preview

@@ -24,7 +24,7 @@ class VisibleTopics:
             self._topics = topics
             self._state.feed.look_at(topics)
         drawn = () if self._state.is_paused else view._sparkline_topics()
-        self._state.past_traffic._look_at(drawn, self._state.clock_ms())
+        self._state.past_traffic.set_visible_topics(drawn, self._state.clock_ms())
         groups = NO_INTEREST if self._state.is_paused else view.wanted_groups()
         if groups != self._groups:
             self._groups = groups

@@ -13,23 +13,23 @@ from ktui._widgets.text.cells import Cell, TextRun, Tone
 ESTIMATED: Final = " est."
 
 
-def bytes_cell(told: BytesRate | None, *, marks_estimate: bool = True) -> Cell:
+def bytes_cell(bytes_rate: BytesRate | None, *, marks_estimate: bool = True) -> Cell:
     """Format a byte rate as a cell, such as `1.2M est.`.
 
     Rates from the brokers' own counters and known zeros have no `est.` suffix.
     """
-    if told is None:
+    if bytes_rate is None:
         return TextRun(UNKNOWN, Tone.MUTED)
-    if not told.per_s:
+    if not bytes_rate.per_s:
         return TextRun("0", Tone.MUTED)
-    number = TextRun(rate(told.per_s), value=told.per_s)
-    is_marked = marks_estimate and told.method is RateMethod.LOG_GROWTH
+    number = TextRun(rate(bytes_rate.per_s), value=bytes_rate.per_s)
+    is_marked = marks_estimate and bytes_rate.method is RateMethod.LOG_GROWTH
     return (number, TextRun(ESTIMATED, Tone.MUTED)) if is_marked else number
 
 
-def format_byte_rate(told: BytesRate | None) -> str:
+def format_byte_rate(rate: BytesRate | None) -> str:
     """Format a byte rate as text, such as `1.9 MB/s est.`, or return an empty string if it is unknown or zero."""
-    if told is None or not told.per_s:
+    if rate is None or not rate.per_s:
         return ""
-    bound = "≥" if isinstance(told.per_s, LowerBound) else ""
-    return bound + format_throughput(told.per_s) + (ESTIMATED if told.method is RateMethod.LOG_GROWTH else "")
+    bound = "≥" if isinstance(rate.per_s, LowerBound) else ""
+    return bound + format_throughput(rate.per_s) + (ESTIMATED if rate.method is RateMethod.LOG_GROWTH else "")

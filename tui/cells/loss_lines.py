@@ -31,14 +31,14 @@ _FEW_TOPICS: Final = 10
 _MIN_WIDTH_FOR_MEANING: Final = 120
 
 
-def _loss_lines(
+def loss_lines(
     damage: PartitionImpact, width: int, problems: Iterable[Problem] = ()
 ) -> Iterator[tuple[ImpactLevel, Line]]:
     """Yield the line of each impact level that has partitions. A failure's consequence may take a second line."""
     age_s = next(filter(None, (problem.effect.config_age_s for problem in problems)), None)
     for level, (_, tone, _) in LOSSES.items():
         if _total(damage, level):
-            yield level, (line := loss_line(damage, level, width, _config_age_s=age_s))
+            yield level, (line := loss_line(damage, level, width, config_age_s=age_s))
             if tone is not Tone.MUTED and (meaning := _meaning(damage, level, age_s)) not in line[-1].text:
                 yield level, (TextRun(" " * cell_width(line[:2]) + meaning),)
 
@@ -62,13 +62,13 @@ def _meaning(damage: PartitionImpact, level: ImpactLevel, config_age_s: float | 
 
 
 def loss_line(
-    damage: PartitionImpact, loss: ImpactLevel, width: int, *, _config_age_s: float | None = None
+    damage: PartitionImpact, loss: ImpactLevel, width: int, *, config_age_s: float | None = None
 ) -> Line:
     """Format one impact level as a line with its label, partition count, affected topics and consequence.
 
     For example: `at min ISR   9   orders ×6   payments ×3   one more failure blocks acks=all writes`.
     """
-    (label, tone, _), meaning = LOSSES[loss], _meaning(damage, loss, _config_age_s)
+    (label, tone, _), meaning = LOSSES[loss], _meaning(damage, loss, config_age_s)
     count = _total(damage, loss)
     is_broken = tone is Tone.BAD
     start: Line = (

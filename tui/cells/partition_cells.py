@@ -30,7 +30,7 @@ NOT_PREFERRED = "*"
 """The suffix for a leader that is not the preferred replica."""
 
 
-class _ReplicaState(StrEnum):
+class ReplicaState(StrEnum):
     """The state that is shown for one replica."""
 
     DOWN = "down"
@@ -41,11 +41,11 @@ class _ReplicaState(StrEnum):
 
 
 _REPLICA_MARKS = {
-    _ReplicaState.DOWN: (GONE, Tone.BAD),
-    _ReplicaState.SILENT: (SILENT, Tone.WARN),
-    _ReplicaState.IN_SYNC: ("", Tone.MUTED),
-    _ReplicaState.ADDING: (LAGS, Tone.MUTED),
-    _ReplicaState.LAGGING: (LAGS, Tone.WARN),
+    ReplicaState.DOWN: (GONE, Tone.BAD),
+    ReplicaState.SILENT: (SILENT, Tone.WARN),
+    ReplicaState.IN_SYNC: ("", Tone.MUTED),
+    ReplicaState.ADDING: (LAGS, Tone.MUTED),
+    ReplicaState.LAGGING: (LAGS, Tone.WARN),
 }
 
 
@@ -70,7 +70,7 @@ class BrokerStates:
     stalls: Stalls | None = None
     lacks: str | None = None
     """What the cluster needs before it can elect a leader, if anything."""
-    _has_saved_configs: bool = False
+    has_saved_configs: bool = False
 
     @staticmethod
     def from_snapshot(snapshot: ClusterSnapshot) -> BrokerStates:
@@ -85,7 +85,7 @@ class BrokerStates:
             stopping=brokers_in(snapshot, NodeCondition.SHUTTING_DOWN),
             stalls=Stalls.from_snapshot(snapshot),
             lacks=lacks if snapshot.is_metadata_frozen else None,
-            _has_saved_configs=snapshot.configs_read_at is not None,
+            has_saved_configs=snapshot.configs_read_at is not None,
         )
 
     @staticmethod
@@ -147,19 +147,19 @@ def leader_column_cell(partition: Partition, changed: frozenset[ChangedPart] = f
     return leader_cell(partition, changed), TextRun(mark, Tone.WARN)
 
 
-def _replica_state(
+def replica_state(
     partition: Partition, broker: int, states: BrokerStates, topic: Topic | None
-) -> _ReplicaState:
+) -> ReplicaState:
     """Return the state that is shown for one replica of a loaded partition."""
     # Kafka keeps the last member in the ISR even when it is dead.
     is_handing_over = broker in states.stopping and broker in partition.isr
     if (states.is_down(broker) and not is_handing_over) or broker in (partition.offline or ()):
-        return _ReplicaState.DOWN
+        return ReplicaState.DOWN
     if broker in states.silent:
-        return _ReplicaState.SILENT
+        return ReplicaState.SILENT
     if broker in partition.isr:
-        return _ReplicaState.IN_SYNC
-    return _ReplicaState.ADDING if _is_copying(topic, partition) else _ReplicaState.LAGGING
+        return ReplicaState.IN_SYNC
+    return ReplicaState.ADDING if _is_copying(topic, partition) else ReplicaState.LAGGING
 
 
 def replicas_cell(partition: Partition, states: BrokerStates, topic: Topic | None = None) -> Cell:
@@ -171,7 +171,7 @@ def replicas_cell(partition: Partition, states: BrokerStates, topic: Topic | Non
     runs: list[TextRun] = []
     for position, broker in enumerate(partition.replicas):
         gap = " " if position else ""
-        suffix, tone = _REPLICA_MARKS[_replica_state(partition, broker, states, topic)]
+        suffix, tone = _REPLICA_MARKS[replica_state(partition, broker, states, topic)]
         runs.append(TextRun(f"{gap}{broker}{suffix}", tone))
     return TextRun(runs[0].text, runs[0].tone, value=partition.replicas), *runs[1:]
 
@@ -244,7 +244,7 @@ def describe_impact(
     if which is PartitionClass.OFFLINE:
         return describe_cause(partition, which, states, topic)
     if which is PartitionClass.UNDER_MIN_ISR:
-        return "probably rejects writes" if states._has_saved_configs else "acks=all writes rejected"
+        return "probably rejects writes" if states.has_saved_configs else "acks=all writes rejected"
     if states.stall(topic, partition.index):
         return "acks=all writes time out" if states.lacks else "acks=all writes may stall"
     if which is PartitionClass.AT_MIN_ISR:

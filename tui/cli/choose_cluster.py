@@ -55,7 +55,7 @@ def _run_picker(
 ) -> Choice:
     """Run the cluster picker and return the user's choice. Exits the process on quit or crash."""
     terminal.prepare()
-    from ktui._tui.application.notifications import _show_interruptions
+    from ktui._tui.application.notifications import show_interruptions
     from ktui._tui.connect.app import ConnectApp
     from ktui._tui.themes.palettes import resolve_appearance
 
@@ -70,7 +70,7 @@ def _run_picker(
         look=resolve_appearance(config),
         via=via,
     )
-    _show_interruptions(app)
+    show_interruptions(app)
     choice = app.run()
     if app.failure is not None:
         terminal.leave(report_internal_error(app.failure))

@@ -130,7 +130,7 @@ class ClusterSwitcher:
 
     def _run_list_app(self, known: KnownClusters, *, has_way_back: bool, message: str) -> NextAction:
         """Run the cluster list and return the action that the user chose. Exits the process on quit or crash."""
-        from ktui._tui.application.notifications import _show_interruptions
+        from ktui._tui.application.notifications import show_interruptions
         from ktui._tui.clusters.app import ClusterListState, ClustersApp
         from ktui._tui.text.times import TimeFormatter
         from ktui._tui.themes.palettes import resolve_appearance
@@ -140,7 +140,7 @@ class ClusterSwitcher:
         )
         look = resolve_appearance(known.config)
         app = ClustersApp(known, self._list_position, look=look, has_way_back=has_way_back, sentence=message)
-        _show_interruptions(app)
+        show_interruptions(app)
         action = app.run()
         if app.failure is not None:
             terminal.leave(report_internal_error(app.failure), known)

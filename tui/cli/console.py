@@ -136,7 +136,7 @@ def run_console(
                 uses_utc=is_utc or config.uses_utc,
                 can_switch=ask is not None,
             )
-            app = KtuiApp(feed, settings._for_cluster(feed.cluster_state.snapshot.cluster_id))
+            app = KtuiApp(feed, settings.for_cluster(feed.cluster_state.snapshot.cluster_id))
         app.state.take(feed.cluster_state)  # Include the state received so far in the first frame.
         _show_connection_notes(app, target)
         app = _run_app(app, target, feed)
@@ -190,7 +190,7 @@ def _start_feed(target: ConnectionConfig, name: str, config: Config, *, has_topi
         )
         if preview is not None:
             feed.start(preview.take)
-            preview._wait_for_topics()
+            preview.wait_for_topics()
     return feed
 
 
@@ -219,7 +219,7 @@ def _build_settings(target: ConnectionConfig, name: str, config: Config, lock: W
         remembers=not terminal.is_served(),  # A browser's visitors must not share a history.
         via=target.via,
         look=resolve_appearance(config),
-        _target=target,
+        target=target,
     )
 
 

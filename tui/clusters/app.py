@@ -176,14 +176,14 @@ class ClustersApp(NotifyingApp, ThemedApp[NextAction]):
         yield from (self._board, self._filter_bar, self._command_bar, self._key_bar)
 
     def on_mount(self) -> None:
-        self._known.on_news = self._request_refresh
+        self._known.on_change = self._request_refresh
         self._heartbeat = Heartbeat(self, UpdateThrottle())
         self._refresh_summaries()
         if self._error_message:
             self.refuse(self._error_message)
 
     def on_unmount(self) -> None:
-        self._known.on_news = lambda: None
+        self._known.on_change = lambda: None
         if self._heartbeat is not None:
             self._heartbeat.stop()
 

@@ -32,7 +32,7 @@ LEGEND: Final[Line] = (
 _LABEL_CELLS: Final = 9
 
 
-def day_bar(glance: ClusterSummary, now: float, width: int) -> Line:
+def day_bar(summary: ClusterSummary, now: float, width: int) -> Line:
     """Render the last 24 hours of a cluster's health as a bar of `width` cells.
 
     Cells start at fixed times, so the bar moves by a whole cell or not at all.
@@ -41,7 +41,7 @@ def day_bar(glance: ClusterSummary, now: float, width: int) -> Line:
     first = int(now // step_s) - width + 1
     states: list[HealthState | None] = [None] * width
     healthy_s, healthy_until = [0.0] * width, 0.0
-    for since, until, state in sorted(_health_intervals(glance, now)):
+    for since, until, state in sorted(_health_intervals(summary, now)):
         begin, end = max(since, now - DAY_S), min(until, now)
         for cell in range(max(0, int(begin // step_s) - first), int(end // step_s) - first + 1):
             states[cell] = max(states[cell], state, key=_WEIGHT.__getitem__)
@@ -69,8 +69,8 @@ def _health_intervals(summary: ClusterSummary, now: float) -> Iterator[tuple[flo
     for day in (summary.watcher, summary.day):
         current = day.current(now)
         yield from (
-            (stretch.since, now if stretch is current else stretch.until, stretch.state)
-            for stretch in day.stretches
+            (period.since, now if period is current else period.until, period.state)
+            for period in day.stretches
         )
     # The cluster may report that a problem began before either history did.
     worst = summary.worst

@@ -21,7 +21,7 @@ from ktui._widgets.text.fitting import fit, text_width, wrap_line
 
 
 def cluster_panel(
-    glance: ClusterSummary,
+    summary: ClusterSummary,
     times: TimeFormatter,
     now: float,
     key: KeyLookup,
@@ -34,21 +34,21 @@ def cluster_panel(
     `size` is the width and height available for text. `day` is the 24-hour bar, if it is not shown elsewhere.
     """
     width, rows = size
-    about = ", ".join(filter(None, (safe(glance.environment or ""), glance.guard)))
-    head = (TextRun(safe(glance.name), Tone.TITLE), TextRun(f"   {about}" if about else "", Tone.ACCENT))
+    about = ", ".join(filter(None, (safe(summary.environment or ""), summary.guard)))
+    head = (TextRun(safe(summary.name), Tone.TITLE), TextRun(f"   {about}" if about else "", Tone.ACCENT))
     notes = (
         TextRun(
-            LOGIN_PROMPT if glance.health is ClusterHealth.NEEDS_LOGIN else "press enter to open", Tone.MUTED
+            LOGIN_PROMPT if summary.health is ClusterHealth.NEEDS_LOGIN else "press enter to open", Tone.MUTED
         ),
     )
-    step = _next_step_line(glance, key)
+    step = _next_step_line(summary, key)
     footer = [*((day,) if day else ()), *(((TextRun("Next: ", Tone.TITLE), *step),) if step else ())]
     body_rows = max(0, rows - len(footer))
-    if glance.is_answering:
-        body = [_figures_line(glance), *_other_problem_lines(glance, body_rows // 2)]
-        body += _recent_event_lines(glance, times, now, body_rows - len(body))
+    if summary.is_answering:
+        body = [_figures_line(summary), *_other_problem_lines(summary, body_rows // 2)]
+        body += _recent_event_lines(summary, times, now, body_rows - len(body))
     else:
-        messages = (safe(glance.reason), last_seen(glance, times, now))
+        messages = (safe(summary.reason), last_seen(summary, times, now))
         body = [part for message in messages if message for part in wrap_line((TextRun(message),), width)]
     return Panel(head, notes, tuple(map(PanelRow, [*body[:body_rows], *footer])))
 
@@ -87,12 +87,12 @@ def _recent_event_lines(
     timeline = summary.picture.timeline
     if limit > 0 and not timeline.stories and timeline.since is not None:
         yield (TextRun(f"No events since {times.short(timeline.since, now)}.", Tone.MUTED),)
-    for story in timeline.stories[-limit:] if limit > 0 else ():
-        effects = ", ".join(filter(None, (describe_consequences(story), describe_outcome(story, now))))
-        time_label = TextRun(f"{times.short(story.started_at, now):<10}", Tone.MUTED)
+    for group in timeline.stories[-limit:] if limit > 0 else ():
+        effects = ", ".join(filter(None, (describe_consequences(group), describe_outcome(group, now))))
+        time_label = TextRun(f"{times.short(group.started_at, now):<10}", Tone.MUTED)
         yield (
             time_label,
-            TextRun(event_group_title(story), event_group_tone(story)),
+            TextRun(event_group_title(group), event_group_tone(group)),
             TextRun(f"   {effects}" if effects else ""),
         )
 

@@ -26,7 +26,7 @@ class KnownClusters:
         raise_open_file_limit()
         self.config = config
         self.by_name: dict[str, WatchedCluster] = {}
-        self.on_news: Callable[[], None] = lambda: None
+        self.on_change: Callable[[], None] = lambda: None
         """The callback for a change in any cluster's health. It can be called on any thread."""
         self._is_read_only = is_read_only
         self._hidden: set[str] = set()
@@ -121,8 +121,8 @@ class KnownClusters:
         return cluster
 
     def _notify(self) -> None:
-        """Call the current `on_news` callback."""
-        self.on_news()
+        """Call the current `on_change` callback."""
+        self.on_change()
 
     def _remove(self, name: str) -> None:
         """Remove a cluster from the list and close its feed."""

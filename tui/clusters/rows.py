@@ -69,7 +69,7 @@ def header(placed: Sequence[PlacedColumn]) -> Line:
 
 
 def cluster_lines(
-    glance: ClusterSummary,
+    summary: ClusterSummary,
     placed: Sequence[PlacedColumn],
     times: TimeFormatter,
     now: float,
@@ -81,17 +81,17 @@ def cluster_lines(
     """
     widths = {column.spec.key: column.width for column in placed}
     cells: dict[str, Cell] = {
-        **figures(glance),
-        "name": TextRun(short_name(glance.name, names, widths["name"] - 1, cut_start), Tone.TITLE),
-        "verdict": status_line(glance, times, now, widths["verdict"]),
+        **figures(summary),
+        "name": TextRun(short_name(summary.name, names, widths["name"] - 1, cut_start), Tone.TITLE),
+        "verdict": status_line(summary, times, now, widths["verdict"]),
     }
     if "hour" in widths:
         shape = SparkShape(per_cell=HISTORY_MINUTES // _SPARK_CELLS, newest=int(now // 60))
-        cells["hour"] = colour_sparkline(render_sparkline(glance.hour, _SPARK_CELLS, shape=shape))
+        cells["hour"] = colour_sparkline(render_sparkline(summary.hour, _SPARK_CELLS, shape=shape))
     if "day" in widths:
-        cells["day"] = day_bar(glance, now, DAY_CELLS)
-    lines = [(TextRun(" "), HEALTH_SYMBOLS[glance.health], TextRun(" "), *_join_cells(placed, cells))]
-    if explanation := status_detail(glance):
+        cells["day"] = day_bar(summary, now, DAY_CELLS)
+    lines = [(TextRun(" "), HEALTH_SYMBOLS[summary.health], TextRun(" "), *_join_cells(placed, cells))]
+    if explanation := status_detail(summary):
         lines.append(
             (TextRun(" "), TextRun(" " * (GUTTER + widths["name"])), TextRun(explanation, Tone.MUTED))
         )
@@ -109,24 +109,24 @@ def _join_cells(placed: Sequence[PlacedColumn], cells: Mapping[str, Cell]) -> Li
     return tuple(runs[:-1])
 
 
-def figures(glance: ClusterSummary) -> Mapping[str, TextRun]:
+def figures(summary: ClusterSummary) -> Mapping[str, TextRun]:
     """Return a cluster's statistics cells by column key. If it is not responding, only its Kafka version and
     mode are shown.
     """
-    snapshot = glance.picture.snapshot
-    if not glance.is_answering:
+    snapshot = summary.picture.snapshot
+    if not summary.is_answering:
         unknown = dict.fromkeys(("brokers", "quorum", "partitions", "groups", "rate", "disk"), _UNKNOWN_CELL)
         return {**unknown, "kafka": _version_cell(snapshot)}
-    up = count_brokers_up(snapshot, glance.picture.problems.problems)
+    up = count_brokers_up(snapshot, summary.picture.problems.problems)
     return {
         "brokers": TextRun(
             f"{up}/{len(snapshot.brokers)}", Tone.NORMAL if up == len(snapshot.brokers) else Tone.WARN
         ),
         "quorum": _quorum_cell(snapshot),
         "partitions": _partitions_cell(snapshot),
-        "groups": _groups_cell(glance),
-        "rate": TextRun(rate(split_produce_rate(glance.picture.rates).by_applications)),
-        "disk": _disk_cell(glance),
+        "groups": _groups_cell(summary),
+        "rate": TextRun(rate(split_produce_rate(summary.picture.rates).by_applications)),
+        "disk": _disk_cell(summary),
         "kafka": _version_cell(snapshot),
     }
 

@@ -32,27 +32,27 @@ _MIN_DURATION_S: Final = 60.0
 """The time for which a state that existed at the first poll must last before its duration is shown."""
 
 
-def status_line(glance: ClusterSummary, times: TimeFormatter, now: float, width: int) -> Line:
+def status_line(summary: ClusterSummary, times: TimeFormatter, now: float, width: int) -> Line:
     """Return a cluster's one-line status with its duration, such as `broker 4 is down (12m)`.
 
     A name in the status is truncated before the duration is.
     """
-    tone, duration = HEALTH_SYMBOLS[glance.health].tone, _duration_suffix(glance, times, now)
-    if glance.told is not None:
-        return TextRun(safe(glance.told.summary or "problem reported"), tone), TextRun(duration, tone)
-    if glance.worst is not None:
-        return (TextRun(fit_problem_title(glance.worst, width - text_width(duration)) + duration, tone),)
-    match glance.health:
+    tone, duration = HEALTH_SYMBOLS[summary.health].tone, _duration_suffix(summary, times, now)
+    if summary.told is not None:
+        return TextRun(safe(summary.told.summary or "problem reported"), tone), TextRun(duration, tone)
+    if summary.worst is not None:
+        return (TextRun(fit_problem_title(summary.worst, width - text_width(duration)) + duration, tone),)
+    match summary.health:
         case ClusterHealth.NEEDS_LOGIN:
             return (TextRun(LOGIN_PROMPT, Tone.ACCENT),)
         case ClusterHealth.CONNECTING:
             return (TextRun("connecting…", Tone.MUTED),)
         case ClusterHealth.PARTLY_KNOWN:
             return TextRun("healthy so far"), TextRun(
-                f" (unknown: {format_unknown_areas(glance.problems)})", Tone.MUTED
+                f" (unknown: {format_unknown_areas(summary.problems)})", Tone.MUTED
             )
         case ClusterHealth.WELL:
-            snoozed_count = len(snoozed_root_problems(glance.problems))
+            snoozed_count = len(snoozed_root_problems(summary.problems))
             return (
                 TextRun(
                     f"healthy{duration}{f', {number(snoozed_count)} snoozed' if snoozed_count else ''}",
@@ -60,7 +60,7 @@ def status_line(glance: ClusterSummary, times: TimeFormatter, now: float, width:
                 ),
             )
         case _:
-            return (TextRun(f"{glance.trouble}{duration}"),)
+            return (TextRun(f"{summary.trouble}{duration}"),)
 
 
 def _duration_suffix(summary: ClusterSummary, times: TimeFormatter, now: float) -> str:
@@ -79,31 +79,31 @@ def _duration_suffix(summary: ClusterSummary, times: TimeFormatter, now: float) 
     return f" ({lasted})" if summary.needs_attention else f" for {lasted}"
 
 
-def status_detail(glance: ClusterSummary) -> str:
+def status_detail(summary: ClusterSummary) -> str:
     """Return the explanation that goes below a cluster's status, or an empty string if the cluster is healthy."""
-    if glance.told is not None:
-        return "reported by ktui watch" + (f"; {LOGIN_PROMPT}" if glance.trouble == NEEDS_LOGIN else "")
-    if glance.worst is None:
-        return safe(glance.reason) if glance.health <= ClusterHealth.BAD_PROFILE else ""
-    impact = describe_effect(glance.worst.effect) or safe(glance.worst.reason or "")
-    others = glance.problems.counted_problems[1:]
+    if summary.told is not None:
+        return "reported by ktui watch" + (f"; {LOGIN_PROMPT}" if summary.trouble == NEEDS_LOGIN else "")
+    if summary.worst is None:
+        return safe(summary.reason) if summary.health <= ClusterHealth.BAD_PROFILE else ""
+    impact = describe_effect(summary.worst.effect) or safe(summary.worst.reason or "")
+    others = summary.problems.counted_problems[1:]
     more = and_more(len(others) - 1)
     return "; ".join(filter(None, (impact, f"also {problem_title(others[0])}{more}" if others else "")))
 
 
-def last_seen(glance: ClusterSummary, times: TimeFormatter, now: float) -> str:
+def last_seen(summary: ClusterSummary, times: TimeFormatter, now: float) -> str:
     """Return a sentence with the last known state of an unresponsive cluster, or an empty string if it was
     never seen.
     """
     known = [
-        stretch
-        for day in (glance.day, glance.watcher)
-        for stretch in day.stretches
-        if stretch.state is not HealthState.BLIND
+        period
+        for day in (summary.day, summary.watcher)
+        for period in day.stretches
+        if period.state is not HealthState.BLIND
     ]
     if not known:
         return ""
-    last = max(known, key=lambda stretch: stretch.until)
+    last = max(known, key=lambda period: period.until)
     labels = {HealthState.WELL: "healthy", HealthState.PARTLY_KNOWN: "no problems found (partial data)"}
     description = labels.get(last.state) or safe(last.summary or "unhealthy")
     return f"Last seen {times.short(last.until, now)}: {description}."

@@ -97,46 +97,50 @@ def health_from_problems(problems: ProblemsSnapshot) -> ClusterHealth:
     return ClusterHealth.PARTLY_KNOWN if problems.not_known else ClusterHealth.WELL
 
 
-def merge_watcher_history(glance: ClusterSummary, watcher: HealthHistory, now: float) -> ClusterSummary:
+def merge_watcher_history(summary: ClusterSummary, watcher: HealthHistory, now: float) -> ClusterSummary:
     """Add the `ktui watch` history to a summary, and adopt its problem if that is worse than this process can
     see yet.
     """
-    glance, reported = replace(glance, watcher=watcher), watcher.current(now)
+    summary, reported = replace(summary, watcher=watcher), watcher.current(now)
     if (
         reported is None
         or reported.state not in (HealthState.RED, HealthState.AMBER)
-        or reported.key in glance.problems.by_key
+        or reported.key in summary.problems.by_key
     ):
-        return glance
-    if glance.is_answering:
-        observed = glance.day.stretches
-        outage_ends = [stretch.until for stretch in observed if stretch.state is HealthState.BLIND]
+        return summary
+    if summary.is_answering:
+        observed = summary.day.stretches
+        outage_ends = [period.until for period in observed if period.state is HealthState.BLIND]
         is_early = not observed or now - max(outage_ends, default=observed[0].since) < GROUP_WARMUP_S
         knows_more = is_early and (reported.key or "").partition(":")[0] in GROUP_PROBLEM_KINDS
     else:
-        knows_more = glance.health is not ClusterHealth.SILENT
+        knows_more = summary.health is not ClusterHealth.SILENT
     health = ClusterHealth.RED if reported.state is HealthState.RED else ClusterHealth.AMBER
-    return replace(glance, health=health, told=reported) if knows_more and health < glance.health else glance
+    return (
+        replace(summary, health=health, told=reported) if knows_more and health < summary.health else summary
+    )
 
 
-def health_since(glance: ClusterSummary, now: float) -> tuple[float | None, bool]:
+def health_since(summary: ClusterSummary, now: float) -> tuple[float | None, bool]:
     """Return when the current health state began, or None, and whether it may have begun earlier.
 
     The time comes from the best source: the problem itself or one of the two histories.
     """
-    if glance.told is not None:
-        return state_began_at(glance.watcher, now, glance.told.state, glance.told.key) or (None, True)
-    worst, state = glance.worst, HISTORY_STATES.get(glance.health)
+    if summary.told is not None:
+        return state_began_at(summary.watcher, now, summary.told.state, summary.told.key) or (None, True)
+    worst, state = summary.worst, HISTORY_STATES.get(summary.health)
     if worst is not None and not worst.is_at_least:
         return worst.since, False
     key = None if worst is None else worst.key
     candidates = [] if worst is None or worst.since is None else [(worst.since, True)]
-    candidates += filter(None, (state_began_at(day, now, state, key) for day in (glance.day, glance.watcher)))
+    candidates += filter(
+        None, (state_began_at(day, now, state, key) for day in (summary.day, summary.watcher))
+    )
     if worst is None and state is HealthState.WELL:
         # Either history may contain a problem that the other missed.
-        recent = (stretch for day in (glance.day, glance.watcher) for stretch in day.stretches[-2:])
+        recent = (period for day in (summary.day, summary.watcher) for period in day.stretches[-2:])
         ended = max(
-            (stretch.until for stretch in recent if stretch.state in (HealthState.RED, HealthState.AMBER)),
+            (period.until for period in recent if period.state in (HealthState.RED, HealthState.AMBER)),
             default=0.0,
         )
         candidates = [
@@ -164,10 +168,10 @@ def state_began_at(
     return last.since, key is not None and not was_healthy
 
 
-def worst_first(glance: ClusterSummary) -> tuple[int, int, str]:
+def worst_first(summary: ClusterSummary) -> tuple[int, int, str]:
     """Return a sort key that orders clusters by health, then by most unavailable partitions.
 
     Ties are ordered by name, so that rows do not move around.
     """
-    effect = None if glance.worst is None else glance.worst.effect
-    return glance.health, 0 if effect is None else -(effect.offline + effect.refuse_writes), glance.name
+    effect = None if summary.worst is None else summary.worst.effect
+    return summary.health, 0 if effect is None else -(effect.offline + effect.refuse_writes), summary.name

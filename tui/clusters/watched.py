@@ -122,7 +122,7 @@ class WatchedCluster:
     def start_feed(self, feed: Feed) -> None:
         """Attach to a feed and start it."""
         self._attach(feed)
-        feed.start(lambda picture: None)
+        feed.start(lambda state: None)
 
     def _attach(self, feed: Feed) -> None:
         """Make `feed` this cluster's feed, and subscribe to its states."""
@@ -170,7 +170,7 @@ class WatchedCluster:
         feed.look_at_groups(NO_INTEREST)
         self._snoozed = SnoozedProblems(default_snooze_path())
         self._is_lent, self._is_slow, self._wanted = False, False, NO_INTEREST
-        feed.start(lambda picture: None)
+        feed.start(lambda state: None)
 
         async def handle_latest_state(cluster: LiveCluster) -> None:
             """Update the summary from the latest cluster state."""
@@ -357,10 +357,10 @@ def _evaluate_health(summary: ClusterSummary, feed: Feed) -> ClusterSummary:
     if error is not None and via is not None and via.needs_user_input:
         return _mark_open_failed(summary, PromptRequiredError(str(error)))
     if error is not None:
-        trouble = NOT_RESPONDING
+        failure = NOT_RESPONDING
         if error.kind.is_authentication or isinstance(error, WrongClusterError):
-            trouble = AUTHENTICATION_FAILED if error.kind.is_authentication else "wrong cluster"
-        return _mark_unresponsive(summary, feed.last_error() or str(error), trouble)
+            failure = AUTHENTICATION_FAILED if error.kind.is_authentication else "wrong cluster"
+        return _mark_unresponsive(summary, feed.last_error() or str(error), failure)
     if snapshot.is_unanswered:  # The cluster responds again, but its new state is not ready yet.
         return replace(summary, is_answering=False)
     if (fault := snapshot.listener_fault) is not None:
@@ -389,9 +389,9 @@ def _mark_open_failed(summary: ClusterSummary, error: AdapterError) -> ClusterSu
     if isinstance(error, AuthenticationError):
         return _mark_unresponsive(summary, with_advice(error), AUTHENTICATION_FAILED)
     is_login = isinstance(error, PromptRequiredError)
-    health, trouble = (
+    health, failure = (
         (ClusterHealth.NEEDS_LOGIN, NEEDS_LOGIN)
         if is_login
         else (ClusterHealth.BAD_PROFILE, "invalid profile")
     )
-    return replace(summary, health=health, is_answering=False, trouble=trouble, reason=str(error))
+    return replace(summary, health=health, is_answering=False, trouble=failure, reason=str(error))

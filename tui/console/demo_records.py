@@ -31,7 +31,7 @@ class DemoRecords:
 
         return asyncio.run_coroutine_threadsafe(run(), asyncio.get_running_loop())
 
-    def _lag_facts(self, group: GroupDetail, snapshot: ClusterSnapshot, now: float) -> GroupFacts:
+    def lag_facts(self, group: GroupDetail, snapshot: ClusterSnapshot, now: float) -> GroupFacts:
         """Return the facts about a recorded group, with the keys of the sample records that it has not read."""
         from ktui._adapters.recordings.samples.lag_facts import recorded_facts
 

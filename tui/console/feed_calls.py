@@ -17,12 +17,12 @@ T = TypeVar("T")
 
 
 async def run_on_feed(
-    feed: FeedPort, work: Callable[[LiveCluster], Awaitable[T]], *, _purpose: Purpose = Purpose.ESSENTIAL
+    feed: FeedPort, work: Callable[[LiveCluster], Awaitable[T]], *, purpose: Purpose = Purpose.ESSENTIAL
 ) -> T:
     """Run `work` on the feed's thread and return its result. The work continues even if the caller is cancelled.
 
     This is for the steps of a change, whose requests may block a ZooKeeper-mode broker. Timers use `PeriodicReader`.
     """
-    with sending_as(_purpose):
+    with sending_as(purpose):
         running = feed.submit(work)
     return await shielded(asyncio.wrap_future(running))

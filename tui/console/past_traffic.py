@@ -107,7 +107,7 @@ class PastTrafficSource:
         else:  # The live samples now fill the sparklines.
             self._backfills, self._first_topics = False, TopicMap()
 
-    def _look_at(self, topics: Collection[str], now_ms: int) -> None:
+    def set_visible_topics(self, topics: Collection[str], now_ms: int) -> None:
         """Note the topics whose sparklines are visible, from top to bottom."""
         if set(topics) != set(self._visible):
             self._visible_since_ms, self._wanted = now_ms, ()
@@ -131,7 +131,7 @@ class PastTrafficSource:
             self._joined = self._changes.add_to(self._joined)
         return self._joined
 
-    def _why_incomplete(self, topic: Topic, past: PastTraffic) -> str | None:
+    def why_incomplete(self, topic: Topic, past: PastTraffic) -> str | None:
         """Return why the displayed past of a topic is missing or has gaps, or None if it is whole."""
         reason = self._reasons.get(topic.name)
         if reason is None and topic.name in past.missing:  # Its shape, or the live samples, gave it away.
@@ -174,8 +174,8 @@ class PastTrafficSource:
             return
         if not self._next_topics():
             skipped = [topic.name for topic in self._unread_topics()]
-            is_troubled = any(map(self._has_problem, self._state.snapshot.brokers))
-            reason = "a broker is down or slow" if is_troubled else OVER_BUDGET
+            is_unhealthy = any(map(self._has_problem, self._state.snapshot.brokers))
+            reason = "a broker is down or slow" if is_unhealthy else OVER_BUDGET
             self._missing, self._reasons = (
                 self._missing.union(skipped),
                 self._reasons | dict.fromkeys(skipped, reason),

@@ -45,9 +45,9 @@ def is_recorded(name: str) -> bool:
 
 
 def open_recording_at(
-    folder: Path, cluster_id: str | None, moment: str | float, now: float, times: TimeFormatter
+    directory: Path, cluster_id: str | None, when: str | float, now: float, times: TimeFormatter
 ) -> OpenedRecording:
-    """Open the recording in `folder` and seek to a timestamp or typed time. This can take up to a second.
+    """Open the recording in `directory` and seek to a timestamp or typed time. This can take up to a second.
 
     Raises AdapterError if the recording cannot be played or is of another cluster, and ValueError if the time
     is invalid.
@@ -55,15 +55,15 @@ def open_recording_at(
     from ktui._adapters.recordings.directories.tape import DirectoryTape
     from ktui._adapters.recordings.player import Player
 
-    tape = DirectoryTape(folder)
+    tape = DirectoryTape(directory)
     playing = PlaybackStatus(now, tape.begins_at, tape.ends_at)
-    at = parse_seek_target(moment, playing, times) if isinstance(moment, str) else moment
+    at = parse_seek_target(when, playing, times) if isinstance(when, str) else when
     player = Player(tape)
     player.seek(at, with_past=False)
     recorded = player.snapshot.cluster_id  # One directory can hold several clusters in succession.
     if None not in (recorded, cluster_id) and recorded != cluster_id:
         raise ConfigError(
             f"At that time, the recording contains cluster {recorded}, not this cluster ({cluster_id}). To "
-            f"view the recording anyway, run: ktui replay {shlex.quote(str(folder))}"
+            f"view the recording anyway, run: ktui replay {shlex.quote(str(directory))}"
         )
     return OpenedRecording(player, out_of_range_message(at, playing, times))

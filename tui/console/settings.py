@@ -81,17 +81,17 @@ class ConsoleSettings:
     """Whether the console fills in the last minutes of its charts and sparklines when it opens."""
     remembers: bool = False
     """Whether events, sort orders and navigation commands are saved for the next start."""
-    _target: ConnectionConfig | None = field(default=None, repr=False)
-    _recognized: GuardedProfile | None = None
+    target: ConnectionConfig | None = field(default=None, repr=False)
+    recognized: GuardedProfile | None = None
     """The profile that this cluster belongs to, if the console was opened without it."""
 
-    def _for_cluster(self, cluster_id: str | None) -> ConsoleSettings:
+    def for_cluster(self, cluster_id: str | None) -> ConsoleSettings:
         """Return the settings with the safeguards that profiles enforce on this cluster, and engage their lock."""
-        if self._target is None or not self._target.guarded_profiles:
+        if self.target is None or not self.target.guarded_profiles:
             return self
         from ktui._adapters.client.connections.guarded_profiles import recognize, with_safeguards
 
-        target = with_safeguards(self._target, cluster_id)
+        target = with_safeguards(self.target, cluster_id)
         if target.is_locked:
             self.lock.engage()
         profile = next(iter(recognize(target, cluster_id)), None)
@@ -101,22 +101,22 @@ class ConsoleSettings:
             color=(profile or target).color,
             is_read_only=target.is_read_only,
             mask_rules=target.mask_rules,
-            _recognized=profile,
+            recognized=profile,
         )
 
     @property
-    def _shown_name(self) -> str:
-        return self._recognized.name if self._recognized else self.name
+    def shown_name(self) -> str:
+        return self.recognized.name if self.recognized else self.name
 
     @property
-    def _skips_safeguards(self) -> bool:
-        return self._recognized is not None and not self._recognized.is_enforced
+    def skips_safeguards(self) -> bool:
+        return self.recognized is not None and not self.recognized.is_enforced
 
     @property
-    def _cluster_label(self) -> tuple[str, str | None]:
+    def cluster_label(self) -> tuple[str, str | None]:
         """The name of the cluster in a dialog, and the remark after it."""
-        remarks = (self.environment, "safeguards not active" if self._skips_safeguards else None)
-        return self._shown_name, ", ".join(filter(None, remarks)) or None
+        remarks = (self.environment, "safeguards not active" if self.skips_safeguards else None)
+        return self.shown_name, ", ".join(filter(None, remarks)) or None
 
     @property
     def may_change(self) -> bool:

@@ -89,8 +89,8 @@ class ConsoleState:
             default_snooze_path() if player is None and not is_served() else None, clock
         )
         remembers = settings.remembers and player is None
-        self._memory = ConsoleMemory(default_state_directory() / "consoles" if remembers else None, clock)
-        self._tail: BackgroundTail | None = None
+        self.memory = ConsoleMemory(default_state_directory() / "consoles" if remembers else None, clock)
+        self.tail: BackgroundTail | None = None
         """The tail that the Records screen opened last."""
         self._clock = clock if player is None else player.clock
         self.monotonic = monotonic
@@ -100,9 +100,9 @@ class ConsoleState:
     def take(self, picture: ClusterState) -> bool:
         """Store a new cluster state, and return whether it is displayed, which it is unless the screen is paused."""
         if self.player is None and picture.snapshot.cluster_id not in (None, self.newest.cluster_id):
-            self.settings = self.settings._for_cluster(picture.snapshot.cluster_id)
+            self.settings = self.settings.for_cluster(picture.snapshot.cluster_id)
         self._newest = picture
-        self._memory.follow(picture)
+        self.memory.follow(picture)
         self.past_traffic.backfill_if_due(picture, self.clock_ms())
         if self.is_paused:
             return False
@@ -147,7 +147,7 @@ class ConsoleState:
 
     @property
     def timeline(self) -> TimelineSnapshot:
-        return self._memory.timeline(self._shown.timeline)
+        return self.memory.timeline(self._shown.timeline)
 
     @property
     def connectors(self) -> ConnectorsSnapshot:
@@ -237,7 +237,7 @@ class ConsoleState:
         self.feed.pace(self.pace)
         return self.pace
 
-    def surroundings(self, width: int = 0) -> HeaderContext:
+    def header_context(self, width: int = 0) -> HeaderContext:
         """Return the header's data other than the snapshot: cluster name, lock state, data age, health and rates.
 
         The worst problem's title may use all the space that the rest leaves in a header of `width` cells.
@@ -250,7 +250,7 @@ class ConsoleState:
         return context
 
     @property
-    def _stale_s(self) -> float | None:
+    def stale_s(self) -> float | None:
         """Return the age of the data if it is too old to count as current."""
         heard_at = None if self.is_paused else self.feed.heard_at()
         return None if heard_at is None else stale_age(self.monotonic() - heard_at, self.feed.period_s())
@@ -262,7 +262,7 @@ class ConsoleState:
         period_s = self.feed.period_s()
         settings = self.settings
         return HeaderContext(
-            name=settings._shown_name,
+            name=settings.shown_name,
             environment=settings.environment,
             color=settings.color,
             is_read_only=settings.is_read_only and self.player is None,
@@ -274,13 +274,13 @@ class ConsoleState:
                 self.problems,
                 times=self.times,
                 now=self.now(),
-                silence_s=self._stale_s,
+                silence_s=self.stale_s,
                 error=self.feed.last_error(),
                 title_width=title_width,
             ),
             rates=self.rates,
             problems=self.problems.problems,
-            _skips_safeguards=settings._skips_safeguards,
+            skips_safeguards=settings.skips_safeguards,
             width=width,
         )
 

@@ -99,7 +99,7 @@ class ChangeDialog(ConfirmName):
         suffix = ", including leading and trailing spaces:" if confirmation.has_surrounding_spaces else ":"
         super().__init__(
             title,
-            (target_line(self._subject, *settings._cluster_label), *names, READING),
+            (target_line(self._subject, *settings.cluster_label), *names, READING),
             expected=safe(confirmation.expected),
             action=action,
             prompt=prompt or f"{_PROMPTS[confirmation.kind]}{suffix}",
@@ -149,7 +149,7 @@ class ChangeDialog(ConfirmName):
                 if not self._has_waited:
                     await run_on_feed(self._state.feed, self._check_allowed)
                     self._has_waited = True
-                where = target_line(self._subject, *settings._cluster_label)
+                where = target_line(self._subject, *settings.cluster_label)
                 # Nothing has been attempted yet.
                 reason = re.sub(r" was not \w+: it has ", " has ", str(error), count=1)
                 self.wait((where, line(TextRun(f"▲ {safe(reason)}", Tone.WARN)), _WAITING))
@@ -182,7 +182,7 @@ class ChangeDialog(ConfirmName):
     def format_plan(self, plan: ChangePlan) -> tuple[Line, ...]:
         """Format the plan as the lines of the dialog's body."""
         settings = self._state.settings
-        return plan_lines(plan, *settings._cluster_label, self.text_width)
+        return plan_lines(plan, *settings.cluster_label, self.text_width)
 
     def _key_hints(self, plan: ChangePlan) -> str:
         return "ctrl+y copies the command"
@@ -193,7 +193,7 @@ class ChangeDialog(ConfirmName):
         try:
             plan = await shielded(planning)
         except AdapterError as error:
-            where = target_line(self._subject, *settings._cluster_label)
+            where = target_line(self._subject, *settings.cluster_label)
             reason = line(TextRun(f"✕ {safe(str(error))}", Tone.BAD))
             self.set_body(for_console((where, reason), self._state.key))
             self.refuse()

@@ -38,7 +38,7 @@ class ConfigDetails(Notice):
             configs = await run_on_feed(
                 self._state.feed,
                 lambda cluster: read_configs(cluster.operator.admin, self._owner, with_documentation=True),
-                _purpose=Purpose.REQUESTED,
+                purpose=Purpose.REQUESTED,
             )
         except AdapterError as error:
             failure = line(TextRun(f"Cannot read the details: {safe(str(error))}", Tone.BAD))

@@ -40,7 +40,7 @@ class _ProgressDialog(Notice):
         if self._is_done() or not self._loss:
             super().action_leave()
             return
-        question = ConfirmName(
+        dialog = ConfirmName(
             self._title,
             (line(safe(self._loss)), line("To let it finish, press esc.")),
             expected="yes",
@@ -49,7 +49,7 @@ class _ProgressDialog(Notice):
             wanted="yes",
             back_label="Continue",
         )
-        self.app.push_screen(question, self._store_answer)
+        self.app.push_screen(dialog, self._store_answer)
 
     def _store_answer(self, is_confirmed: bool | None) -> None:
         self._is_cancelled = bool(is_confirmed)

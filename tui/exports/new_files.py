@@ -22,7 +22,7 @@ def open_private(path: str, flags: int) -> int:
     return os.open(path, flags, 0o600)
 
 
-def _last_export() -> LastAttempt:
+def last_export() -> LastAttempt:
     from ktui._adapters.changes.audit import (
         default_state_directory,  # Screens load without the code for changes.
     )
@@ -30,15 +30,15 @@ def _last_export() -> LastAttempt:
     return LastAttempt(default_state_directory(), "export")
 
 
-def _track_export(path: Path) -> AbstractContextManager[RunningWork]:
+def track_export(path: Path) -> AbstractContextManager[RunningWork]:
     """List an export as running work."""
-    return track(f"Export: {path.name}", lambda: f"Interrupted: {path.name} was not written.", _last_export())
+    return track(f"Export: {path.name}", lambda: f"Interrupted: {path.name} was not written.", last_export())
 
 
 @contextmanager
-def _new_export(path: Path) -> Iterator[TextIO]:
+def new_export(path: Path) -> Iterator[TextIO]:
     """Create an export's file, which is removed unless the block completes. Raises OSError, also if it exists."""
-    with _track_export(path):
+    with track_export(path):
         # Not in a thread: that could create the file after a cancelled export has cleaned up.
         file = open(path, "x", encoding="utf-8", errors="backslashreplace", newline="", opener=open_private)  # noqa: SIM115
         partial = PartialFile(path)
@@ -60,7 +60,7 @@ def write_new_files(stem: str, contents: Mapping[str, Iterable[str]], what: str 
     for extension, parts in contents.items():
         path = Path(f"{stem}.{extension}")
         try:
-            with _new_export(path) as file:
+            with new_export(path) as file:
                 file.writelines(parts)
         except OSError as error:
             return f"Cannot write {safe(str(path))}: {safe(error.strerror or str(error))}."

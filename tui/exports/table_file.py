@@ -17,7 +17,7 @@ from ktui._lower_bound import LowerBound
 from ktui._tui.cells.values import Timestamp, cell_value
 from ktui._tui.exports.csv_table import csv_lines
 from ktui._tui.exports.event_json import format_timestamp
-from ktui._tui.exports.new_files import _new_export
+from ktui._tui.exports.new_files import new_export
 from ktui._tui.lists.slices import BUDGET_S
 from ktui._tui.text.sanitise import safe
 from ktui._widgets.tables.rows import RowModel
@@ -75,7 +75,7 @@ async def export_table(
     `pause` is awaited between time slices. An existing file is never overwritten, and a partial one is removed.
     """
     try:
-        with _new_export(path) as file:
+        with new_export(path) as file:
             pending = list[str]()
             deadline = perf_counter() + BUDGET_S
             for line in table_lines(rows, columns, path.suffix.removeprefix(".")):

@@ -41,7 +41,7 @@ class CachedOrder(Generic[Index]):
         """Postpone the next re-sort, so that rows stay in place while the user selects them."""
         self._sorted_at = self._held_at = self._monotonic()
 
-    def _expire(self) -> None:
+    def expire(self) -> None:
         """Bring the next re-sort forward, unless the user is selecting rows."""
         if self._monotonic() - self._held_at >= RESORT_S:
             self._sorted_at = -inf

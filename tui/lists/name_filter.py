@@ -79,30 +79,30 @@ class NameFilter:
     def _pattern(self) -> str:
         """Return the pattern without the `!` and `~` prefixes."""
         return (
-            self._text_without_negation.removeprefix("~").lstrip()
-            if self._is_regex
-            else self._text_without_negation.rstrip()
+            self.text_without_negation.removeprefix("~").lstrip()
+            if self.is_regex
+            else self.text_without_negation.rstrip()
         )
 
     @property
-    def _text_without_negation(self) -> str:
+    def text_without_negation(self) -> str:
         """Return the text without the `!` prefix and leading spaces, which pasted names often have."""
         return self.text.lstrip().removeprefix("!").lstrip()
 
     @property
-    def _is_regex(self) -> bool:
+    def is_regex(self) -> bool:
         """Return whether the `~` prefix marks the pattern as a regular expression."""
-        return self._text_without_negation.startswith("~")
+        return self.text_without_negation.startswith("~")
 
     @property
-    def _no_match_summary(self) -> str:
+    def no_match_summary(self) -> str:
         return f"No matches for /{safe(self.text)}. Press esc to clear the filter."
 
     @property
     def no_match_message(self) -> str:
         """Return the message for an empty result, with a hint if the pattern looks like a regular expression."""
-        text = self._no_match_summary
-        if self._is_regex or _REGEX_CHARACTERS.search(self._pattern) is None:
+        text = self.no_match_summary
+        if self.is_regex or _REGEX_CHARACTERS.search(self._pattern) is None:
             return text
         return f"{text} For a regular expression, use /~{safe(self._pattern)}"
 
@@ -120,7 +120,7 @@ class NameFilter:
     @property
     def error(self) -> str | None:
         """Return the reason that the regular expression cannot be used, or None if no problem is known yet."""
-        return self._regex.why_not if self._is_regex else None
+        return self._regex.why_not if self.is_regex else None
 
     @cached_property
     def _regex(self) -> _BudgetedRegex:
@@ -130,12 +130,12 @@ class NameFilter:
     @cached_property
     def matches(self) -> Callable[[str], bool]:
         """Return a predicate that tests whether a name passes the filter."""
-        if self._is_regex:
+        if self.is_regex:
             preload_regex()
         if self.is_empty:
             return lambda name: True
         inverse = self.is_inverse
-        if self._is_regex:
+        if self.is_regex:
             fits, is_wanted = self._regex.fits, not inverse
             return lambda name: fits(name) is is_wanted
         if "*" in self._pattern:

@@ -24,15 +24,15 @@ class BrokerPartitionFilter(StrEnum):
     OUT_OF_SYNC = "out of sync"
 
 
-def broker_partition_selector(broker: int, ask: BrokerPartitionFilter) -> PartitionSelector:
+def broker_partition_selector(broker: int, wanted: BrokerPartitionFilter) -> PartitionSelector:
     """Create a selector for a broker's partitions: all, those that it leads, or those out of sync on it."""
     matcher = ReplicaSetMatcher(broker)
 
     def pick(topic: Topic) -> Iterable[int]:
         """Return the indexes of the topic's partitions that match the broker filter."""
-        if ask is BrokerPartitionFilter.LEADERS:
+        if wanted is BrokerPartitionFilter.LEADERS:
             return (i for i, leader in enumerate(column(topic.table, Column.LEADER)) if leader == broker)
-        if ask is BrokerPartitionFilter.ALL:
+        if wanted is BrokerPartitionFilter.ALL:
             return (i for i, s in enumerate(column(topic.table, Column.REPLICAS)) if matcher.holds(s))
         sets = zip(column(topic.table, Column.REPLICAS), column(topic.table, Column.ISR), strict=True)
         return (
@@ -44,9 +44,9 @@ def broker_partition_selector(broker: int, ask: BrokerPartitionFilter) -> Partit
         share = chunk.shares.get(broker)
         if share is None:
             return False
-        if ask is BrokerPartitionFilter.LEADERS:
+        if wanted is BrokerPartitionFilter.LEADERS:
             return share.leaders > 0
-        return ask is BrokerPartitionFilter.ALL or share.in_sync < share.replicas
+        return wanted is BrokerPartitionFilter.ALL or share.in_sync < share.replicas
 
     return PartitionSelector(pick, may_hold)
 

@@ -34,7 +34,7 @@ class Term:
     @cached_property
     def partition(self) -> tuple[str, int] | None:
         """Return the end of a topic's name and an index, if the value looks like `orders-3`."""
-        found = None if self.pattern._is_regex else _ENDS_IN_INDEX.fullmatch(self.value)
+        found = None if self.pattern.is_regex else _ENDS_IN_INDEX.fullmatch(self.value)
         return None if found is None else (found[1], int(found[2]))
 
     def matches_name(self, name: str) -> bool:
@@ -75,7 +75,7 @@ class Query:
 
 def _parse(name_filter: NameFilter) -> tuple[Term, ...]:
     """Return the terms of a filter. A regular expression extends to the end of the text."""
-    if name_filter._is_regex or not (found := _TERM.findall(name_filter.text)):
+    if name_filter.is_regex or not (found := _TERM.findall(name_filter.text)):
         return _words(name_filter)
     rest = NameFilter(_TERM.sub("", name_filter.text).strip())
     return (*_words(rest), *(_qualified_term(*parts) for parts in found))
@@ -85,7 +85,7 @@ def _words(name_filter: NameFilter) -> tuple[Term, ...]:
     """Return a term for each word. An exclusion such as `!under min ISR` stays one phrase."""
     words = [*map(NameFilter, _WORD.findall(name_filter.text))]
     is_phrase = name_filter.is_inverse and not all(word.is_inverse for word in words)
-    if name_filter._is_regex or is_phrase or len(words) < 2:
+    if name_filter.is_regex or is_phrase or len(words) < 2:
         words = [name_filter]
     return tuple(_plain_term(word) for word in words if not word.is_empty)
 
@@ -97,5 +97,5 @@ def _qualified_term(negation: str, qualifier: str, equals: str, quoted: str, bar
 
 def _plain_term(name_filter: NameFilter) -> Term:
     if name_filter.is_inverse:
-        return Term(PLAIN, NameFilter(name_filter._text_without_negation), is_negated=True)
+        return Term(PLAIN, NameFilter(name_filter.text_without_negation), is_negated=True)
     return Term(PLAIN, name_filter)

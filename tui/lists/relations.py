@@ -86,7 +86,7 @@ class Relations:
             if ref.kind is Kind.TOPIC:
                 return self._topic_states(topic)
             return self._partition_states(topic, ref.indexes[0])
-        own = (PROBLEM,) if (ref.kind, ref.name) in self._troubled else ()
+        own = (PROBLEM,) if (ref.kind, ref.name) in self._with_problems else ()
         return (*own, *self._states_read_by(ref)) if ref.kind is Kind.GROUP else own
 
     def _states_read_by(self, group: Ref) -> set[str]:
@@ -117,7 +117,7 @@ class Relations:
         return (*states, SINGLE_REPLICA) if len(partition.replicas) == 1 else states
 
     @cached_property
-    def _troubled(self) -> set[tuple[Kind, str]]:
+    def _with_problems(self) -> set[tuple[Kind, str]]:
         about = [problem.about for problem in self.state.problems.problems if problem.affects_health]
         return {
             (kind, str(name))

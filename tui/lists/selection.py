@@ -163,7 +163,7 @@ class PartitionSelector:
         self._may_hold = may_hold
         self._cache: dict[TopicChunk, ChunkSelection | None] = {}
 
-    def _narrowed_by(self, other: Callable[[Topic], Iterable[int]]) -> PartitionSelector:
+    def narrowed_by(self, other: Callable[[Topic], Iterable[int]]) -> PartitionSelector:
         """Return a selector for the partitions that both this one and `other` pick."""
 
         def pick(topic: Topic) -> Iterable[int]:

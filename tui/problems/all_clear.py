@@ -19,7 +19,7 @@ def no_problems_message(
     *,
     elect_key: str | None = "E",
     is_stale: bool = False,
-    _width: int | None = None,
+    width: int | None = None,
 ) -> str:
     """Return the message for an empty problem list, noting anything that is unknown, still loading or snoozed.
 
@@ -38,7 +38,7 @@ def no_problems_message(
     health = snapshot.topics.health
     if health.not_loaded:
         return f"No problems found so far: {counted(health.not_loaded, 'partition')} not loaded yet."
-    return _loaded_cluster_message(snapshot, problems, elect_key, _width)
+    return _loaded_cluster_message(snapshot, problems, elect_key, width)
 
 
 def _loaded_cluster_message(

@@ -358,12 +358,12 @@ def _describe_start(problem: Problem) -> str:
         return "restore quorum first" if is_quorum else f"{verb} ZooKeeper first"
     if first := [*map(str, problem.start_first or ())]:
         if problem.kind is ProblemKind.NO_CONTROLLER:
-            return f"{_start_verb(problem)} broker {', then broker '.join(first)}"
+            return f"{start_verb(problem)} broker {', then broker '.join(first)}"
         return f"{verb} {plural(len(first), 'broker')} {join_with_conjunction(first, 'and')} first"
-    return f"{_start_verb(problem)} {_component_to_start(problem)}"
+    return f"{start_verb(problem)} {_component_to_start(problem)}"
 
 
-def _start_verb(problem: Problem) -> str:
+def start_verb(problem: Problem) -> str:
     """Return what to do with a node that is down: start it, or else restart or check it if it is running."""
     if problem.next is SuggestedAction.RESTART_BROKER:
         return "restart"

@@ -8,7 +8,7 @@ from typing import Final
 from ktui._adapters.common.formats import counted, plural
 from ktui._adapters.problems.model import ProblemKind, SuggestedAction
 from ktui._adapters.problems.recovery import RecoveryStep
-from ktui._tui.problems.descriptions import _start_verb, join_with_conjunction, next_step
+from ktui._tui.problems.descriptions import join_with_conjunction, next_step, start_verb
 
 _MAX_NAMED_BROKERS: Final = 6
 
@@ -31,7 +31,7 @@ def describe_step(step: RecoveryStep) -> str:
         return next_step(first).words
     names = [str(problem.about.broker) for problem in step[:_MAX_NAMED_BROKERS]]
     names += [f"{len(step) - len(names):,} more"] if len(step) > len(names) else []
-    text = f"{_start_verb(first)} {plural(len(step), 'broker')} {join_with_conjunction(names, 'and')}"
+    text = f"{start_verb(first)} {plural(len(step), 'broker')} {join_with_conjunction(names, 'and')}"
     has_no_safe_order = len(step) > 1 and any(problem.start_first == () for problem in step)
     return f"{text} with unclean elections off" if has_no_safe_order else text
 

@@ -61,7 +61,7 @@ def health_verdict(
             return HealthIndicator(fit(title_width + _CAUSE_WIDTH + len(others)), tone, sign, fit)
         brief = partial(_brief_headline, worst, others, snapshot.topics, times, now)
         is_partial = _is_partly_offline(worst, snapshot.topics)
-        text = headline(worst, times, now, title_width, _is_partial=is_partial) + others
+        text = headline(worst, times, now, title_width, is_partial=is_partial) + others
         if ELLIPSIS in text and (worst.about.topic or worst.effect.topic):
             text = brief(title_width + len(others))
         return HealthIndicator(text, tone, sign, brief)
@@ -92,7 +92,7 @@ def _cause_and_impact(problem: Problem, others: str, topics: TopicMap, width: in
         state = "probably blocked"
     forms = [f"{each}: {counted(blocked, 'partition')} {state}" for each in (cause, short)]
     if not (effect.offline and effect.refuse_writes):
-        impact = headline(problem, LOCAL, 0.0, width, _is_partial=_is_partly_offline(problem, topics))
+        impact = headline(problem, LOCAL, 0.0, width, is_partial=_is_partly_offline(problem, topics))
         count = f"{counted(blocked, 'partition')} {'offline' if effect.offline else under_min_isr(effect)}"
         forms[:0] = f"{cause}: {impact}", f"{short}: {impact.replace(' is ', ' ')}", f"{short}: {count}"
     forms.append(f"{short}: {number(blocked)} {state}")
@@ -125,7 +125,7 @@ def _brief_headline(
         effect=replace(effect, topic=effect.topic and _NAME),
     )
     is_partial = _is_partly_offline(problem, topics)
-    fact, has_name = _NAME_AND_VERB.subn("", headline(anonymous, times, now, _is_partial=is_partial))
+    fact, has_name = _NAME_AND_VERB.subn("", headline(anonymous, times, now, is_partial=is_partial))
     if text_width(fact) > width:
         fact = re.sub(r" partitions? (is|are)| since .*", "", fact)
     name = safe(about.group or about.connector or about.topic or effect.topic or "")
@@ -174,7 +174,7 @@ def headline(
     now: float,
     most: int = MAX_TITLE_WIDTH,
     *,
-    _is_partial: bool = False,
+    is_partial: bool = False,
 ) -> str:
     """Return a problem's headline: its impact if it blocks clients, or else its title.
 
@@ -190,7 +190,7 @@ def headline(
             if effect.count
             else f"{problem_title(problem)}{since}"
         )
-    if _is_partial and (topic := _offline_topic(problem)):
+    if is_partial and (topic := _offline_topic(problem)):
         return cut_start(safe(topic), most - len(_PARTLY_OFFLINE)) + _PARTLY_OFFLINE
     if problem.about.broker is None or not (effect.offline or effect.refuse_writes):
         return fit_problem_title(problem, most)

@@ -89,7 +89,7 @@ class Profile:
     metrics_template: str | None = field(default=None, repr=False)
     discovers_zookeeper: bool = True
     configs_from_brokers: bool = False
-    _enforces_safeguards: bool = False
+    enforces_safeguards: bool = False
     """Whether the safeguards also apply to connections to `expect_cluster_id` that name no profile."""
 
     def security(self) -> Security | None:
@@ -97,24 +97,24 @@ class Profile:
 
         This may run a command or prompt the user.
         """
-        return self._load_security("client")
+        return self.load_security("client")
 
     def controller_security(self) -> Security | None:
         """Return the TLS and SASL settings from the `controller_client` table, or None if there is no such table."""
-        return self._load_security("controller_client")
+        return self.load_security("controller_client")
 
     @property
     def rack(self) -> str | None:
         """Return `client.rack` from the `client` table, or None if it is not set."""
         return with_dotted_names(self.client).get_string("client.rack") if self.client is not None else None
 
-    def _load_security(self, name: str) -> Security | None:
+    def load_security(self, name: str) -> Security | None:
         """Build the security settings from the named table, and make them reloadable unless they need a prompt."""
         table: ConfigTable | None = getattr(self, name)
         if table is None:
             return None
         security = parse_client_security(
-            table, takes_inline_secrets=self.takes_inline_secrets, may_ask=self.may_ask
+            table, takes_inline_secrets=self.takes_inline_secrets, may_prompt=self.may_ask
         )
         sources = secret_sources(table)
         # The user cannot be prompted for a secret while the console occupies the terminal.
@@ -129,7 +129,7 @@ class Profile:
 
 def _reload_security(load_profile: Callable[[], Profile], name: str, can_prompt: bool) -> Security:
     """Reload the profile and return the security settings of its named table. Raises ConfigError on failure."""
-    security = replace(load_profile(), may_ask=can_prompt)._load_security(name)
+    security = replace(load_profile(), may_ask=can_prompt).load_security(name)
     if security is None:
         raise ConfigError(f"the profile no longer has a {name} table")
     return security
@@ -174,7 +174,7 @@ def parse_profile(name: str, table: ConfigTable, *, takes_inline_secrets: bool) 
         backfills=table.get_bool("backfill") is not False,
         discovers_zookeeper=table.get_bool("discover_zookeeper") is not False,
         configs_from_brokers=bool(table.get_bool("configs_from_brokers")),
-        _enforces_safeguards=bool(table.get_bool("enforce_safeguards")),
+        enforces_safeguards=bool(table.get_bool("enforce_safeguards")),
         client=table.get_table("client"),
         controller_client=table.get_table("controller_client"),
         takes_inline_secrets=takes_inline_secrets,

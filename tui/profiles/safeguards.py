@@ -25,7 +25,7 @@ def with_guarded_profiles(target: ConnectionConfig, profiles: Mapping[str, Profi
             profile.name,
             profile.expect_cluster_id,
             shares_address=not remote.isdisjoint(_endpoints(profile)),
-            is_enforced=profile._enforces_safeguards and target.name is None,
+            is_enforced=profile.enforces_safeguards and target.name is None,
             environment=profile.environment,
             color=profile.color,
             is_read_only=profile.is_read_only,

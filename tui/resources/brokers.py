@@ -35,7 +35,7 @@ class SelectedBroker(Resource):
 
 
 @frozen
-class _SelectedReplica(Resource):
+class SelectedReplica(Resource):
     """The voter or observer under the cursor on the Quorum screen."""
 
     kind = "broker"
@@ -84,7 +84,7 @@ BROKER: Final = Argument(
 
 _CONTROLLER: Final = Argument(
     "ID", "a controller ID, for example 1", read=_parse_broker_id,
-    about=lambda text: Selection(resource=_SelectedReplica(_parse_broker_id(text))),
+    about=lambda text: Selection(resource=SelectedReplica(_parse_broker_id(text))),
 )  # fmt: skip
 
 NODES: Final = Argument("[ID...|RACK]", names=_complete_broker_or_rack)

@@ -63,7 +63,7 @@ def _has_group_data(state: ClusterState) -> bool:
 def _read_access() -> tuple[DataAccess, ...]:
     """Return the permissions required to view groups, their lag, its causes and their history."""
     from ktui._tui.actions.required_permissions import (
-        _CONFIGS_OF_GROUP,
+        CONFIGS_OF_GROUP,
         DESCRIBE_CLUSTER,
         DESCRIBE_GROUP,
         DESCRIBE_TOPIC,
@@ -78,7 +78,7 @@ def _read_access() -> tuple[DataAccess, ...]:
         DataAccess("a group's members and lag", (DESCRIBE_GROUP, DESCRIBE_TOPIC), "lag", ("group describe",),
              without=f"{SCREEN_NAMES_PERMISSION}. Without Read on Topic, time lag is `?` until ktui has observed the "
              "partition for long enough"),
-        DataAccess("group configs", (_CONFIGS_OF_GROUP,), "group-configs", ("config get --group",),
+        DataAccess("group configs", (CONFIGS_OF_GROUP,), "group-configs", ("config get --group",),
              without=SCREEN_NAMES_PERMISSION),
         DataAccess("the causes of consumer lag", (DESCRIBE_GROUP, READ_TOPIC), "causes", ("group why",),
              without="the diagnosis lists what is unknown. Without Read on `__consumer_offsets`, it takes longer"),

@@ -51,9 +51,9 @@ def _hanging_transaction(partition: str, state: ClusterState) -> SelectedTransac
     return next((SelectedTransaction.from_scan(t) for t in hanging if t.partition_name == partition), None)
 
 
-def blocking_transaction(group: str, picture: ClusterState) -> SelectedTransaction | None:
+def blocking_transaction(group: str, state: ClusterState) -> SelectedTransaction | None:
     """Return the live transaction that a group waits for, or None if no scan has found one."""
-    live = (t for t in picture.transactions.with_status(TransactionStatus.LIVE) if t.topic != OFFSETS_TOPIC)
+    live = (t for t in state.transactions.with_status(TransactionStatus.LIVE) if t.topic != OFFSETS_TOPIC)
     return next((SelectedTransaction.from_scan(t) for t in live if group in (t.groups or ())), None)
 
 

@@ -120,7 +120,7 @@ def subject_title(subject: ChartSubject) -> str:
 
 
 def chart_data(
-    question: ChartQuery,
+    query: ChartQuery,
     rates: RatesSnapshot,
     snapshot: ClusterSnapshot,
     now: float,
@@ -130,39 +130,39 @@ def chart_data(
 
     A single topic is drawn with its busiest partitions, and the cluster with its busiest brokers.
     """
-    main_keys = _main_series_keys(question.subject)
-    shown = named_series_keys(question, rates)
-    keys = [*shown, *_breakdown_keys(question, rates, snapshot)]
-    format_name = _short_series_name if len(subject_topics(question.subject)) == 1 else _full_series_name
-    is_bytes = question.measure is ThroughputMeasure.BYTES
+    main_keys = _main_series_keys(query.subject)
+    shown = named_series_keys(query, rates)
+    keys = [*shown, *breakdown_keys(query, rates, snapshot)]
+    format_name = _short_series_name if len(subject_topics(query.subject)) == 1 else _full_series_name
+    is_bytes = query.measure is ThroughputMeasure.BYTES
     series = tuple(
         _build_series(
             format_name(key),
             key,
-            question,
+            query,
             rates,
             factor=_average_record_size(rates, key) if is_bytes else 1.0,
         )
         for key in keys
     )
     end = float(int(now))
-    notes = [f"{AVERAGE_WINDOW_S:.0f}s average"] if question.span is SPANS[0] else []
+    notes = [f"{AVERAGE_WINDOW_S:.0f}s average"] if query.span is SPANS[0] else []
     notes += [ESTIMATE] if is_bytes else []
     notes += [f"the {len(shown)} busiest"] if 0 < len(shown) < len(main_keys) else []
     notes += [rates.shortened] if rates.shortened else []
     notes += [warning] if (warning := history_limit_warning(rates)) else []
-    notes += [] if isinstance(question.subject, str) else ["includes internal topics"]
+    notes += [] if isinstance(query.subject, str) else ["includes internal topics"]
     return ChartData(
-        f"{'Bytes' if is_bytes else 'Messages'} per second: {subject_title(question.subject)}",
+        f"{'Bytes' if is_bytes else 'Messages'} per second: {subject_title(query.subject)}",
         series,
-        unit=UNIT[question.measure],
-        start=end - question.span.seconds,
+        unit=UNIT[query.measure],
+        start=end - query.span.seconds,
         end=end,
-        zone=question.zone,
+        zone=query.zone,
         number=short_number if is_bytes else rate,
         note="; ".join(notes),
-        empty_text=_empty_chart_message(question, rates, snapshot),
-        happened=timeline_markers(timeline, since=end - question.span.seconds),
+        empty_text=_empty_chart_message(query, rates, snapshot),
+        happened=timeline_markers(timeline, since=end - query.span.seconds),
     )
 
 
@@ -179,7 +179,7 @@ def _main_series_keys(subject: ChartSubject) -> tuple[RateKey, ...]:
     return (subject,) if isinstance(subject, int) else parse_chart_subject(subject)
 
 
-def _breakdown_keys(query: ChartQuery, rates: RatesSnapshot, snapshot: ClusterSnapshot) -> Sequence[RateKey]:
+def breakdown_keys(query: ChartQuery, rates: RatesSnapshot, snapshot: ClusterSnapshot) -> Sequence[RateKey]:
     """Return the keys of the busiest brokers of the cluster, or the busiest partitions of a single topic.
 
     Partitions have only five minutes of history, so longer spans have no partition series.

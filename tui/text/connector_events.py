@@ -41,20 +41,20 @@ def describe_connector_state(entry: TimelineEntry) -> str:
     return "running again" if entry.after == RUNNING else safe(str(entry.after).lower())
 
 
-def connector_failure_title(story: EventGroup, head: TimelineEntry) -> str:
+def connector_failure_title(group: EventGroup, head: TimelineEntry) -> str:
     """Return the title for a group of connector failures, such as `task 2 of orders-to-s3 failed` or `12
     connectors failed`.
     """
-    names = _connector_names(story)
+    names = _connector_names(group)
     if len(names) > 1:
         return f"{counted(len(names), 'connector')} failed"
-    tasks = [task for part in _leading_entries(story) if part.after == FAILED for task in part.tasks]
+    tasks = [task for part in _leading_entries(group) if part.after == FAILED for task in part.tasks]
     return f"{connector_subject(head, tasks)} failed"
 
 
-def connector_failure_detail(story: EventGroup, head: TimelineEntry) -> str:
+def connector_failure_detail(group: EventGroup, head: TimelineEntry) -> str:
     """Return the cause if one connector failed, or the connectors' names if several did."""
-    names = _connector_names(story)
+    names = _connector_names(group)
     return _failure_cause(head) if len(names) < 2 else ", ".join(map(safe, names))
 
 

@@ -82,16 +82,16 @@ def entry_tone(kind: EventKind) -> Tone:
     return Tone.BAD if kind in _CRITICAL_KINDS else Tone.WARN if kind in _WARNING_KINDS else Tone.NORMAL
 
 
-def event_group_tone(story: EventGroup) -> Tone:
+def event_group_tone(group: EventGroup) -> Tone:
     """Return the tone of the group's worst event, or the normal tone once it has resolved.
 
     A group with an unclean election stays critical.
     """
-    if EventKind.UNCLEAN_ELECTION in story.counts:
+    if EventKind.UNCLEAN_ELECTION in group.counts:
         return Tone.BAD
-    if not story.is_open and story.healed_at is not None:
+    if not group.is_open and group.healed_at is not None:
         return Tone.NORMAL
-    tones = {entry_tone(kind) for kind in story.counts}
+    tones = {entry_tone(kind) for kind in group.counts}
     return next((tone for tone in (Tone.BAD, Tone.WARN) if tone in tones), Tone.NORMAL)
 
 
@@ -222,23 +222,23 @@ def format_entry_time(entry: TimelineEntry, times: TimeFormatter, now: float) ->
 # -- event groups ---------------------------------------------------------------------------------------
 
 
-def event_group_title(story: EventGroup) -> str:
+def event_group_title(group: EventGroup) -> str:
     """Return an event group's title: its cause or, if no cause is known, a summary of its events."""
-    head = story.head
+    head = group.head
     if head is None:
-        if story.size == 1 and not story.dropped:
-            return _format_entry(story.entry(0))
-        if isinstance(story, Milestone):
+        if group.size == 1 and not group.dropped:
+            return _format_entry(group.entry(0))
+        if isinstance(group, Milestone):
             return "leader election"
-        return ", ".join(_count_phrases(story.counts)) or "changes"
+        return ", ".join(_count_phrases(group.counts)) or "changes"
     if head.kind in _BROKER_VERBS:
-        return f"broker {head.broker} {_broker_verb(story, head)}"
+        return f"broker {head.broker} {_broker_verb(group, head)}"
     if head.kind is EventKind.REASSIGNMENT_STARTED:
-        return _reassignment_title(story, head)
+        return _reassignment_title(group, head)
     if head.kind in UNCLEAN:
-        return ", ".join(text for kind, text in counted_changes(story.counts) if kind in UNCLEAN)
+        return ", ".join(text for kind, text in counted_changes(group.counts) if kind in UNCLEAN)
     if head.kind is EventKind.CONNECTOR_FAILED:
-        return connector_events.connector_failure_title(story, head)
+        return connector_events.connector_failure_title(group, head)
     return _format_entry(head)
 
 
@@ -304,29 +304,29 @@ def _count_phrases(counts: Mapping[EventKind, int]) -> Iterator[str]:
     return (text for _, text in counted_changes(counts))
 
 
-def describe_consequences(story: EventGroup) -> str:
+def describe_consequences(group: EventGroup) -> str:
     """Summarize the effects of an event group's cause, such as `312 leaders moved, 918 ISR shrinks`."""
-    if story.head is None:
-        if story.size == 1 and not story.dropped:
+    if group.head is None:
+        if group.size == 1 and not group.dropped:
             return ""
-        if isinstance(story, Milestone):
-            return f"{counted(story.counts[EventKind.LEADER_MOVED], 'leader')} moved to broker {story.broker}"
-        return f"({names})" if (names := _list_topics(story)) else ""
-    if story.head.kind is EventKind.CONNECTOR_FAILED:
-        return connector_events.connector_failure_detail(story, story.head)
-    if story.head.kind in UNCLEAN:
-        return f"possible data loss in {_list_topics(story)}"
-    counts = dict(story.counts)
-    if story.back is not None and not story.dropped:
-        counts[EventKind.LEADER_MOVED] = _leader_moves_before_return(story, story.back.at) or counts.get(
+        if isinstance(group, Milestone):
+            return f"{counted(group.counts[EventKind.LEADER_MOVED], 'leader')} moved to broker {group.broker}"
+        return f"({names})" if (names := _list_topics(group)) else ""
+    if group.head.kind is EventKind.CONNECTOR_FAILED:
+        return connector_events.connector_failure_detail(group, group.head)
+    if group.head.kind in UNCLEAN:
+        return f"possible data loss in {_list_topics(group)}"
+    counts = dict(group.counts)
+    if group.back is not None and not group.dropped:
+        counts[EventKind.LEADER_MOVED] = _leader_moves_before_return(group, group.back.at) or counts.get(
             EventKind.LEADER_MOVED, 0
         )
-    if story.head.kind in _BROKER_VERBS and counts.get(EventKind.ISR_SHRANK):
+    if group.head.kind in _BROKER_VERBS and counts.get(EventKind.ISR_SHRANK):
         counts.pop(EventKind.ISR_EXPANDED, None)
-    if story.head.kind is EventKind.REASSIGNMENT_STARTED:
+    if group.head.kind is EventKind.REASSIGNMENT_STARTED:
         counts.pop(EventKind.REASSIGNMENT_STARTED, None)
         counts.pop(EventKind.REASSIGNMENT_FINISHED, None)
-    if story.head.kind is EventKind.CONTROLLER_MOVED:
+    if group.head.kind is EventKind.CONTROLLER_MOVED:
         counts.pop(EventKind.CONTROLLER_MOVED, None)
     return ", ".join(_count_phrases(counts))
 
@@ -347,35 +347,35 @@ def _list_topics(group: EventGroup) -> str:
     return f"{shown}{', …' if len(names) > MAX_LISTED_TOPICS else ''}" if shown else ""
 
 
-def describe_outcome(story: EventGroup, now: float | None = None) -> str:
+def describe_outcome(group: EventGroup, now: float | None = None) -> str:
     """Describe how an event group ended, such as `resolved after 41s` or `ongoing for 41s`, or return "".
 
     Without `now`, an open group is just `ongoing`.
     """
-    if story.healed_at is not None:
-        duration = story.healed_at - story.started_at
-        if story.head is not None and story.head.kind is EventKind.REASSIGNMENT_STARTED:
+    if group.healed_at is not None:
+        duration = group.healed_at - group.started_at
+        if group.head is not None and group.head.kind is EventKind.REASSIGNMENT_STARTED:
             return f"done after {age(duration)}"
-        is_connector_failure = story.head is not None and story.head.kind is EventKind.CONNECTOR_FAILED
-        had_impact = story.size + story.dropped > 2 or story.back is not None or is_connector_failure
-        if story.head is not None and story.head.kind in BROKER_UP_KINDS:
+        is_connector_failure = group.head is not None and group.head.kind is EventKind.CONNECTOR_FAILED
+        had_impact = group.size + group.dropped > 2 or group.back is not None or is_connector_failure
+        if group.head is not None and group.head.kind in BROKER_UP_KINDS:
             return "resolved" if had_impact else ""  # The broker's departure was not observed.
-        if story.back is not None and duration < 1:
+        if group.back is not None and duration < 1:
             return ""  # The departure and return were observed together, before any replica reflected them.
         return f"resolved after {_format_duration(duration)}" if had_impact else ""
-    if not story.is_open:
+    if not group.is_open:
         return ""
-    return "ongoing" if now is None else f"ongoing for {age(now - story.started_at)}"
+    return "ongoing" if now is None else f"ongoing for {age(now - group.started_at)}"
 
 
-def short_outcome(story: EventGroup, now: float) -> str:
+def short_outcome(group: EventGroup, now: float) -> str:
     """Describe how an event group ended in a compact form, such as `resolved 41s` or `ongoing 3m`."""
-    if story.healed_at is not None:
-        if (text := describe_outcome(story)) in ("", "resolved"):
+    if group.healed_at is not None:
+        if (text := describe_outcome(group)) in ("", "resolved"):
             return text
-        word = "done" if story.head and story.head.kind is EventKind.REASSIGNMENT_STARTED else "resolved"
-        return f"{word} {age(story.healed_at - story.started_at)}"
-    return f"ongoing {age(now - story.started_at)}" if story.is_open else ""
+        word = "done" if group.head and group.head.kind is EventKind.REASSIGNMENT_STARTED else "resolved"
+        return f"{word} {age(group.healed_at - group.started_at)}"
+    return f"ongoing {age(now - group.started_at)}" if group.is_open else ""
 
 
 def _format_duration(seconds: float) -> str:
@@ -383,9 +383,9 @@ def _format_duration(seconds: float) -> str:
     return f"{seconds:.1f}s" if seconds < 10 else f"{int(seconds)}s" if seconds < 100 else age(seconds)
 
 
-def summarize_event_group(story: EventGroup) -> str:
+def summarize_event_group(group: EventGroup) -> str:
     """Summarize an event group in one line, such as `broker 2 down: 312 leaders moved, resolved after 41s`."""
-    rest = ", ".join(part for part in (describe_consequences(story), describe_outcome(story)) if part)
+    rest = ", ".join(part for part in (describe_consequences(group), describe_outcome(group)) if part)
     if not rest:
-        return event_group_title(story)
-    return f"{event_group_title(story)}{'' if story.head is None else ':'} {rest}"
+        return event_group_title(group)
+    return f"{event_group_title(group)}{'' if group.head is None else ':'} {rest}"

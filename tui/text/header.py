@@ -57,7 +57,7 @@ class HeaderContext:
     verdict: HealthIndicator = CONNECTING
     rates: RatesSnapshot = EMPTY_RATES
     problems: Sequence[Problem] = ()
-    _skips_safeguards: bool = False
+    skips_safeguards: bool = False
     width: int = 0
     """The width of the header, or 0 if it is unknown."""
 
@@ -74,7 +74,7 @@ def header_segments(
     details_outage = may_detail and count_brokers_up(snapshot, around.problems) < len(snapshot.brokers)
     verdict = _verdict_segment(around.verdict, _MIN_OUTAGE_WIDTH if details_outage else _MIN_VERDICT_WIDTH)
     parts = [*_identity_segments(around, keeps_name=keeps_name), verdict]
-    if around._skips_safeguards:
+    if around.skips_safeguards:
         parts.append(StatusSegment((TextRun("safeguards off", Tone.WARN),), grow_right=True))
     lock = _lock_indicator(around)
     if lock is not None:

@@ -34,10 +34,10 @@ def describe_replica_lag(replica: QuorumReplica) -> str:
     return f"{replica.id} lagging{seconds}{records}"
 
 
-def majority_status(quorum: Quorum, *, _unconfirmed: frozenset[int] = frozenset()) -> TextRun:
+def majority_status(quorum: Quorum, *, unconfirmed: frozenset[int] = frozenset()) -> TextRun:
     """Return styled text that says whether a majority of voters has caught up, such as `3/3 voters caught up`."""
     states = [is_caught_up(voter) for voter in quorum.voters]
-    doubtful = sum(1 for voter in quorum.voters if voter.id in _unconfirmed and is_caught_up(voter))
+    doubtful = sum(1 for voter in quorum.voters if voter.id in unconfirmed and is_caught_up(voter))
     caught_up, unknown = states.count(True) - doubtful, states.count(None) + doubtful
     voters = len(quorum.voters)
     if 2 * caught_up > voters:

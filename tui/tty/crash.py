@@ -26,13 +26,13 @@ _SAFE_MESSAGE_ERRORS: Final = (
 _PATH: Final = re.compile(r"""(?<![\w.])/[^\s'")]+""")
 
 
-def report_crash(error: BaseException, *, folder: Path | None = None) -> str:
+def report_crash(error: BaseException, *, directory: Path | None = None) -> str:
     """Log the error, write a crash report and return the message to print.
 
-    `folder` defaults to the user's state directory.
+    `directory` defaults to the user's state directory.
     """
     log.error("crashed with an internal error", exc_info=error)
-    path = _write_report(error, folder or _state_directory())
+    path = _write_report(error, directory or _state_directory())
     report = (
         f"Please attach {path} to a bug report. The file contains no names, addresses or secrets from your "
         "cluster. The log in the same directory has more context, but does include names."

@@ -24,17 +24,17 @@ def log_unexpected_error(error: BaseException, where: str) -> str:
     return f"Unexpected {type(error).__name__} in {where}. See the log for details. The console is still running."
 
 
-def install_error_handlers(loop: asyncio.AbstractEventLoop, tell: Notifier) -> None:
+def install_error_handlers(loop: asyncio.AbstractEventLoop, notify: Notifier) -> None:
     """Install handlers for uncaught errors in asyncio tasks and threads, which would otherwise be lost.
 
-    All such errors are logged. Task errors are also passed to `tell` as a message for the user.
+    All such errors are logged. Task errors are also passed to `notify` as a message for the user.
     """
 
     def handle_loop_error(_: asyncio.AbstractEventLoop, context: dict[str, Any]) -> None:
         """Log an uncaught error from the event loop and notify the user."""
         error = context.get("exception")
         if isinstance(error, BaseException):
-            tell(log_unexpected_error(error, "a background task"))
+            notify(log_unexpected_error(error, "a background task"))
         else:
             log.error("error in the event loop: %s", context.get("message"))
 

@@ -257,7 +257,7 @@ class TableScreen(View):
         if self._active_filter.text == self._matched_filter:
             return f"No matches are left. Press {self.state.key('back')} to clear the filter."
         if any(term.qualifier for term in self._query.terms):  # A leading ~ would swallow the qualifiers.
-            empty_text = self._active_filter._no_match_summary
+            empty_text = self._active_filter.no_match_summary
         searched = "all columns except measurements" if self._searches_cells else self._SEARCHED
         return f"{empty_text}\n{explain_empty_result(self._matcher(), searched, self._row_kind)}"
 
@@ -362,7 +362,7 @@ class TableScreen(View):
             self.active_table._return_to_top()
         self._restored_sorts.pop(self.active_table, None)
         if (table := self._saved_table_name) is not None:
-            self.state._memory.note_sort(table, self._chosen_sort)
+            self.state.memory.note_sort(table, self._chosen_sort)
         self.redraw_rows()
         self.post_message(OthersInSight())
 
@@ -376,7 +376,7 @@ class TableScreen(View):
 
     def _restore_sort(self) -> None:
         """Apply the order that the table had in an earlier run, if its column still exists."""
-        sort = self.state._memory.sort_to_restore(self._saved_table_name or "")
+        sort = self.state.memory.sort_to_restore(self._saved_table_name or "")
         if sort is not None and any(column.key == sort[0] for column in self.sortable_columns()):
             self._is_restoring_sort = True
             self.sort_by(*sort)
@@ -521,13 +521,13 @@ class TableScreen(View):
 
     async def _export_table(self, path: Path) -> None:
         """Write the table in time slices, and report the result in a notification."""
-        from ktui._tui.exports.new_files import _last_export, _track_export
+        from ktui._tui.exports.new_files import last_export, track_export
         from ktui._tui.exports.table_file import export_table
 
-        if reminder := _last_export().reminder():
+        if reminder := last_export().reminder():
             self.notify(safe(reminder), severity="warning", markup=False)
         priority, columns = InputPriority(self), self.active_table.columns
-        with _track_export(path):
+        with track_export(path):
             rows = await priority.run(self.exported_rows())
         if rows.count >= _MIN_ROWS_FOR_PROGRESS:
             self.post_message(Say(f"Exporting {counted(rows.count, 'row')} to {path.name}…"))

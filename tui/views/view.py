@@ -182,7 +182,7 @@ class View(Vertical):
 
     def all_commands(self) -> frozenset[str]:
         """Return the names of the commands of the view, of every table, and of a tail that is out of sight."""
-        names, tail = self.offered_commands() | self.table_commands(), self.state._tail
+        names, tail = self.offered_commands() | self.table_commands(), self.state.tail
         return names if tail is None else names | tail.commands()
 
     # The selected object

@@ -29,5 +29,5 @@ async def test_visitors_review_does_not_compare_masked_keys(monkeypatch, masks, 
     monkeypatch.setattr(sampler, "sample_keys", sample_keys)
     target = ConnectionConfig(mask_rules=(MaskRule(masked_topic, None, RecordPart.KEY),), visitor_masks=masks)
     skewed = replace(REVIEW.findings[0], topic="orders", evidence=Skew(records=(90, 10), window_ms=60_000))
-    (finding,) = await with_skew_causes(None, small().topics, [skewed], _target=target)
+    (finding,) = await with_skew_causes(None, small().topics, [skewed], target=target)
     assert (finding.evidence.sample is None) == (masks is not None and masked_topic != "other")

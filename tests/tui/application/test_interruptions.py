@@ -15,7 +15,7 @@ from pathlib import Path
 import pytest
 
 from ktui._adapters.changes.registry import OPERATIONS_BY_NAME
-from ktui._tui.exports.new_files import _last_export
+from ktui._tui.exports.new_files import last_export
 from tests.support.programs.terminal import ROOT, Terminal
 from tests.tui.application.interruptions import EXPORTS, SIGNALS, WAYS, leave, plan_example
 
@@ -55,7 +55,7 @@ def start(root: Path, program: str) -> Terminal:
 def check_what_remains(root: Path) -> list[str]:
     """Check the files, the audit logs and the next plans, and return the messages in the audit logs."""
     assert list((root / "exports").iterdir()) == []
-    assert "was not written" in str(_last_export().reminder())
+    assert "was not written" in str(last_export().reminder())
     messages = []
     for operation in OPERATIONS_BY_NAME.values():
         result = json.loads((root / operation.name / "audit.jsonl").read_text().splitlines()[-1])

@@ -148,11 +148,11 @@ def test_enforcement_without_a_cluster_id_breaks_the_file_but_not_the_connection
 @pytest.mark.parametrize(("profile", "state"), [(ID, "safeguards off"), (ENFORCED, "locked")])
 async def test_header_names_the_profile_and_the_state_of_its_safeguards(profile, state):
     async with console(
-        replace(small(), cluster_id="cluster-a"), _target=target_with(profile + PRODUCTION)
+        replace(small(), cluster_id="cluster-a"), target=target_with(profile + PRODUCTION)
     ) as ui:
         header = ui.text.splitlines()[0]
         assert ("p0" in header, "prod" in header.lower(), state in header) == (True, True, True)
-        assert ("not active" in ui.app.state.settings._cluster_label[1]) is (profile == ID)
+        assert ("not active" in ui.app.state.settings.cluster_label[1]) is (profile == ID)
 
 
 @pytest.mark.parametrize(
@@ -167,13 +167,13 @@ async def test_startup_preview_has_the_same_header_as_the_console(profile, clust
         target, "local", Charset.UNICODE, is_locked=False, has_topics=False
     )
     preview.take(ClusterState(snapshot, problems=ProblemDetector().check(snapshot, now=NOW)))
-    async with console(snapshot, size=(120, 40), _target=target) as ui:
+    async with console(snapshot, size=(120, 40), target=target) as ui:
         assert screen.lines[0].rstrip() == ui.lines[0]
 
 
 async def test_open_records_screen_follows_the_masks_of_the_cluster_that_responds():
     target = target_with(ENFORCED + MASKED)
-    async with console(_target=target, mask_rules=target.mask_rules, linked=Location("tail", "orders")) as ui:
+    async with console(target=target, mask_rules=target.mask_rules, linked=Location("tail", "orders")) as ui:
 
         def is_masked() -> bool:
             return ui.app.pages.view.decoder.is_masked("orders", RecordPart.VALUE)

@@ -61,8 +61,8 @@ async def started(after_s=0, *, snapshot=None, loses_broker=False):
     async with console(snapshot or small(), size=(120, 30), remembers=True) as running:
         running.feed.clocks.passed += after_s
         running.feed.publish(timeline=cluster(NOW + after_s, loses_broker=loses_broker).reducer.timeline.view)
-        await running.until(lambda: running.app.state._memory._loading is not None)
-        running.app.state._memory._loading.result()
+        await running.until(lambda: running.app.state.memory._loading is not None)
+        running.app.state.memory._loading.result()
         await running.pass_time(60)
         yield running
 
@@ -205,7 +205,7 @@ async def test_console_shows_no_error_if_its_state_directory_is_not_writable():
         await running.press("7")
         assert "broker 2 down" in running.text
         assert not running.app._notifications
-    assert running.app.state._memory._saving.exception() is None
+    assert running.app.state.memory._saving.exception() is None
 
 
 def test_event_saved_by_two_concurrent_consoles_is_listed_only_once(tmp_path):
@@ -239,7 +239,7 @@ def test_saved_events_are_restored_in_chronological_order():
 async def test_partition_name_typed_as_a_command_is_saved_in_the_command_history():
     async with started() as running:
         await running.command("orders-3")
-        assert running.app.state._memory.commands == ["partitions orders-3"]
+        assert running.app.state.memory.commands == ["partitions orders-3"]
 
 
 def test_event_history_shows_a_gap_if_the_previous_console_was_killed():

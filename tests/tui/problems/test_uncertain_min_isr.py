@@ -15,7 +15,7 @@ from ktui._adapters.cluster.topics import TopicMap
 from ktui._adapters.common.errors import FailureKind
 from ktui._adapters.live.problem_detector import ProblemDetector
 from ktui._adapters.problems.model import Severity
-from ktui._tui.cells.loss_lines import _loss_lines
+from ktui._tui.cells.loss_lines import loss_lines
 from ktui._tui.cells.partition_cells import BrokerStates, describe_impact
 from ktui._tui.lists.impact import ImpactScanner
 from ktui._tui.problems.descriptions import describe_effect
@@ -44,7 +44,7 @@ def panel(seen, problem, width):
         while True:
             next(scan)
     except StopIteration as done:
-        return "".join(run.text for _, line in _loss_lines(done.value, width, [problem]) for run in line)
+        return "".join(run.text for _, line in loss_lines(done.value, width, [problem]) for run in line)
 
 
 @pytest.mark.parametrize("min_isr", [None, 1])

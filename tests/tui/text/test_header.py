@@ -106,7 +106,7 @@ def test_header_keeps_the_impact_of_an_outage_beside_other_indicators(
         is_locked=safeguards == "locked",
         age=age_line(0.1, 1.0),
         verdict=health_verdict(snapshot, ProblemDetector().check(snapshot, now=NOW)),
-        _skips_safeguards=safeguards == "safeguards off",
+        skips_safeguards=safeguards == "safeguards off",
     )
     tail = [StatusSegment(text_line("tailing"), grow_right=True)] * is_tailing
     for width in range(80, 130):

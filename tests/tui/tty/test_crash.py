@@ -63,7 +63,7 @@ def test_crash_report_includes_chained_errors_but_omits_messages_that_may_hold_u
 def test_crash_message_says_when_the_report_file_could_not_be_written(tmp_path: Path) -> None:
     in_the_way = tmp_path / "file"
     in_the_way.touch()
-    assert "The crash report could not be written" in report_crash(ValueError("x"), folder=in_the_way)
+    assert "The crash report could not be written" in report_crash(ValueError("x"), directory=in_the_way)
 
 
 @pytest.mark.thorough_except("compose")

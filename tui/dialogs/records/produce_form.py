@@ -63,7 +63,7 @@ class ProduceForm(FormScreen):
             submit=self._produce_record,
             action="Send",
             intro=(
-                target_line(topic, *state.settings._cluster_label),
+                target_line(topic, *state.settings.cluster_label),
                 line(TextRun("The record is produced with acks=all. This cannot be undone.", Tone.MUTED)),
                 line(TextRun(hint, Tone.MUTED)),
             ),

@@ -13,7 +13,7 @@ from ktui._adapters.cluster.problems.node_states import NodeCondition, broker_he
 from ktui._adapters.cluster.problems.witnesses import witnesses_of
 from ktui._adapters.common.formats import counted
 from ktui._adapters.common.steps import Steps
-from ktui._tui.cells.loss_lines import _loss_lines
+from ktui._tui.cells.loss_lines import loss_lines
 from ktui._tui.cells.partition_cells import BrokerStates
 from ktui._tui.cells.partition_lines import partition_lines
 from ktui._tui.console.state import ConsoleState
@@ -120,7 +120,7 @@ class BrokerDetails:
     def _outage_impact_lines(self, state: ConsoleState, width: int) -> Steps[Sequence[Line]]:
         """Build lines that describe how the broker's outage affects partitions and which events it has caused."""
         impact = yield from self._impact_scanner.find(state.snapshot.topics)
-        lines = [(_INDENT, *line) for _, line in _loss_lines(impact, width - INDENT, state.problems.problems)]
+        lines = [(_INDENT, *line) for _, line in loss_lines(impact, width - INDENT, state.problems.problems)]
         groups = (group for group in reversed(state.timeline.stories) if group.broker == self.broker)
         group = next(groups, None)
         effects = describe_consequences(group) if group is not None and group.is_open else ""

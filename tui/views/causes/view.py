@@ -184,7 +184,7 @@ class CausesView(PageTabView, DetailedTableView):
         if (group := state.groups.details.get(self._group)) is None:
             self._reader.value, self._reader.error = None, AdapterError("the recording has no such group")
         else:
-            self._reader.value = self._diagnose(samples._lag_facts(group, state.snapshot, state.now()), group)
+            self._reader.value = self._diagnose(samples.lag_facts(group, state.snapshot, state.now()), group)
 
     @property
     def _diagnosis(self) -> LagDiagnosis | None:

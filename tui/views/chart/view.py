@@ -259,7 +259,7 @@ class ChartView(View):
             self._breakdown = ()
             return
         query = replace(self._current_query(), breakdown=None)
-        self._breakdown = tuple(chart._breakdown_keys(query, self.state.rates, self.state.snapshot))
+        self._breakdown = tuple(chart.breakdown_keys(query, self.state.rates, self.state.snapshot))
         if not self._breakdown:
             raise CommandError(
                 "There is nothing to break down. The cluster has a series per broker, and a single topic has "

@@ -254,7 +254,7 @@ def _controller_lines(facts: OverviewFacts, width: int) -> Iterator[Line]:
     lagging = lagging_voters(snapshot)
     if lagging:
         yield (TextRun("; ".join(_describe_voter(snapshot, voter) for voter in lagging), Tone.WARN),)
-    majority = majority_status(quorum, _unconfirmed=just_failed_voters(snapshot))
+    majority = majority_status(quorum, unconfirmed=just_failed_voters(snapshot))
     count = len(quorum.voters)
     yield (TextRun(f"quorum {count}/{count}", Tone.MUTED) if majority.tone is Tone.NORMAL else majority,)
 

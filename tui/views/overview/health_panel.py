@@ -12,7 +12,7 @@ from ktui._adapters.common.formats import counted
 from ktui._adapters.problems.model import Problem, ProblemImpact, ProblemKind, SuggestedAction
 from ktui._adapters.problems.recovery import recovery_steps
 from ktui._tui.actions.page_stack import Location, ScreenName
-from ktui._tui.cells.loss_lines import _loss_lines
+from ktui._tui.cells.loss_lines import loss_lines
 from ktui._tui.problems.all_clear import no_problems_message
 from ktui._tui.problems.descriptions import SEVERITY_SIGN, SEVERITY_TONE, describe_effect, problem_title
 from ktui._tui.problems.fitted_title import fit_problem_title
@@ -149,7 +149,7 @@ def _impact_rows(facts: OverviewFacts, worst: Problem, width: int) -> Iterator[P
         for index, line in enumerate(impact_lines(worst, facts.snapshot, facts.times, width)):
             yield PanelRow(line, RowLink(problem_location(worst), index))
         return
-    for level, lines in groupby(_loss_lines(facts.damage, width, facts.problems.problems), itemgetter(0)):
+    for level, lines in groupby(loss_lines(facts.damage, width, facts.problems.problems), itemgetter(0)):
         for index, (_, line) in enumerate(lines):
             yield PanelRow(line, None if index else RowLink(PROBLEMS, level))
     if stalls := describe_effect(ProblemImpact(may_stall=worst.effect.may_stall)):
@@ -173,7 +173,7 @@ def _no_problems_panel(facts: OverviewFacts, width: int) -> Panel:
         return Panel((TextRun("Loading…", Tone.MUTED),))
     message = TextRun(
         no_problems_message(
-            snapshot, facts.problems, elect_key=facts.hint("elect"), is_stale=facts.is_stale, _width=width - 2
+            snapshot, facts.problems, elect_key=facts.hint("elect"), is_stale=facts.is_stale, width=width - 2
         ),
         Tone.TITLE,
     )

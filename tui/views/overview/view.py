@@ -176,7 +176,7 @@ class OverviewView(View):
             keymap=state.settings.keymap,
             glyphs=state.glyphs,
             has_common_scale=state.has_common_scale,
-            is_stale=state._stale_s is not None,
+            is_stale=state.stale_s is not None,
         )
 
     @on(PanelBoard.Opened)

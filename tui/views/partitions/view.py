@@ -193,10 +193,10 @@ class PartitionTableView(TableView):
         else:
             selector = self.create_selector()
         if not self._query.is_literal:
-            return selector._narrowed_by(lambda topic: self._partition_matcher.partitions(topic))
+            return selector.narrowed_by(lambda topic: self._partition_matcher.partitions(topic))
         if named is None:
             return selector
-        return selector._narrowed_by(
+        return selector.narrowed_by(
             lambda topic: named[1:] if topic.name == named[0] else range(topic.partition_count)
         )
 

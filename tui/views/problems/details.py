@@ -11,7 +11,7 @@ from ktui._adapters.cluster.model import BrokerState, ClusterSnapshot
 from ktui._adapters.common.formats import counted
 from ktui._adapters.problems.model import Problem, ProblemKind
 from ktui._adapters.problems.tracker import ProblemsSnapshot
-from ktui._tui.cells.loss_lines import _loss_lines
+from ktui._tui.cells.loss_lines import loss_lines
 from ktui._tui.lists.impact import PartitionImpact
 from ktui._tui.problems.descriptions import SEVERITY_TONE, problem_title
 from ktui._tui.problems.lines import HintLookup, impact_lines, next_step_line, problem_summary_lines
@@ -61,7 +61,7 @@ def detail_lines(
     text_width = width - len(_INDENT.text) - 1
     impact = list(impact_lines(problem, snapshot, times, text_width))
     if damage.of and problem.kind is not ProblemKind.CLUSTER_UNREACHABLE:
-        impact = [line for _, line in _loss_lines(damage, text_width, (problem,))]
+        impact = [line for _, line in loss_lines(damage, text_width, (problem,))]
         if problem.reason:
             impact.append(
                 (TextRun(safe(problem.reason), Tone.MUTED if problem.start_first is None else Tone.WARN),)

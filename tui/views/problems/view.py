@@ -333,7 +333,7 @@ class ProblemsView(DetailedTableView):
         if not count:
             all_clear = "No active problems" if snoozed_root_problems(view) else "No problems found"
             text = stopped_groups_notice(view) or (f"{all_clear} so far" if view.not_known else all_clear)
-            if self.state._stale_s is not None:
+            if self.state.stale_s is not None:
                 text = "Health unknown"
         order = self._order_note if count > 1 else ""
         missing = f"  unknown: {format_unknown_areas(view)}" if view.not_known else ""
@@ -360,7 +360,7 @@ class ProblemsView(DetailedTableView):
             snapshot,
             self.state.problems,
             elect_key=self.state.hint("elect"),
-            is_stale=self.state._stale_s is not None,
+            is_stale=self.state.stale_s is not None,
         )
 
     def priority_keys(self) -> Mapping[str, str]:

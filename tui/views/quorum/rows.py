@@ -274,7 +274,7 @@ def _iter_summary_lines(
             f"   epoch {quorum.leader_epoch}",
             controller_since(snapshot, times, now).replace(" ", "   ", 1),
         )
-        yield line("Quorum      ", majority_status(quorum, _unconfirmed=just_failed_voters(snapshot)))
+        yield line("Quorum      ", majority_status(quorum, unconfirmed=just_failed_voters(snapshot)))
         yield line(
             "Committed   ", f"up to offset {number(quorum.high_watermark)} (metadata log high watermark)"
         )

@@ -11,7 +11,7 @@ from ktui._adapters.cluster.model import Mode, QuorumReplica
 from ktui._adapters.common.steps import Steps
 from ktui._tui.actions.selection import Selection
 from ktui._tui.console.state import ConsoleState
-from ktui._tui.resources.brokers import _SelectedReplica
+from ktui._tui.resources.brokers import SelectedReplica
 from ktui._tui.subject import Kind, Subject, subject_of
 from ktui._tui.text.labels import MODE_LABELS
 from ktui._tui.views.detailed_table import DetailPanel
@@ -150,7 +150,7 @@ class QuorumView(TableView):
         """Return the voter or observer under the cursor as the selection."""
         if (replica := self._selected_replica()) is None:
             return Selection()
-        return Selection(resource=_SelectedReplica(replica.id, replica.directory_id))
+        return Selection(resource=SelectedReplica(replica.id, replica.directory_id))
 
     def offered_commands(self) -> frozenset[str]:
         """Return the table's commands, and the change that applies to the selected row."""

@@ -199,7 +199,7 @@ class ResendForm(FormScreen):
             submit=self._produce_record,
             preview=self._preview_lines,
             action="Send",
-            intro=(target_line(subject, *settings._cluster_label),),
+            intro=(target_line(subject, *settings.cluster_label),),
         )
 
     def compose_boxes(self) -> ComposeResult:

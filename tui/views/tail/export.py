@@ -10,7 +10,7 @@ from typing import Final
 from ktui._adapters.common.formats import counted
 from ktui._adapters.records.decoding.decoder import Decoder
 from ktui._adapters.records.record import Record
-from ktui._tui.exports.new_files import _new_export
+from ktui._tui.exports.new_files import new_export
 from ktui._tui.exports.record_json import record_line
 from ktui._tui.text.chart_data import file_stem
 from ktui._tui.text.sanitise import safe
@@ -31,7 +31,7 @@ async def export_records(records: Iterable[Record], topic: str, decoder: Decoder
     count = truncated = 0
     decoder = decoder.for_whole_records()
     try:
-        with _new_export(path) as file:
+        with new_export(path) as file:
             for record in records:
                 await decoder.prepare([record])
                 file.write(record_line(record, decoder))

@@ -23,7 +23,7 @@ from ktui._tui.console.settings import ConsoleSettings
 from ktui._tui.console.state import ConsoleState
 from ktui._tui.exports.csv_table import csv_line
 from ktui._tui.exports.line_chunks import line_chunks
-from ktui._tui.exports.new_files import _new_export
+from ktui._tui.exports.new_files import new_export
 from ktui._tui.exports.record_fields import fields_csv
 from ktui._tui.exports.record_json import record_line
 from ktui._tui.text.chart_data import file_stem
@@ -78,7 +78,7 @@ async def _export(
     path: Path, settings: ConsoleSettings, spec: TailSpec, view: TailSnapshot, cluster: TailedCluster | None
 ) -> str:
     decoder = create_decoder(settings, lambda: None, spec.formats, samples=view.samples).for_whole_records()
-    with _new_export(path) as file:
+    with new_export(path) as file:
         writer = _RecordWriter(file, decoder, as_csv=path.suffix == ".csv")
         reason = await _write_matches(writer, cluster, spec, view)
     warning = f" The export may be incomplete, because {reason}." if reason else ""

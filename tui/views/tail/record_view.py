@@ -129,7 +129,7 @@ class RecordScreen(SafeModalScreen[RecordCommand | None]):
         is open.
         """
         self._header.show(
-            header_segments(self._state.snapshot, self._state.surroundings(self.app.size.width))
+            header_segments(self._state.snapshot, self._state.header_context(self.app.size.width))
         )
         self._tabs.update_tabs(
             self._state, {screen.name for screen in NUMBERED}, (Location(ScreenName.TAIL),)

@@ -236,7 +236,7 @@ class TailView(View):
         self._awaits_cluster = self.state.snapshot.is_unanswered
         self.lines.empty_text = "Reading…"
         self._tails.open(spec, self._create_run, is_restart=is_restart)
-        self.state._tail = self._tails
+        self.state.tail = self._tails
         self._update_footer()
         if self._tails.is_pinned:
             self.post_message(PinChanged())
@@ -703,10 +703,10 @@ class TailView(View):
         return True
 
     async def _export(self, spec: TailSpec, snapshot: TailSnapshot, *, as_csv: bool) -> None:
-        from ktui._tui.exports.new_files import _last_export
+        from ktui._tui.exports.new_files import last_export
         from ktui._tui.views.tail.export_matches import export_matches
 
-        if reminder := _last_export().reminder():
+        if reminder := last_export().reminder():
             self.notify(safe(reminder), severity="warning", markup=False)
         self.post_message(Say(f"Exporting all matches. Press {self.state.key('stop-reading')} to cancel."))
         self._is_export_cancelled = False
@@ -714,5 +714,5 @@ class TailView(View):
             self.post_message(Say(await export_matches(self.state, spec, snapshot, as_csv=as_csv)))
         except asyncio.CancelledError:
             if self._is_export_cancelled:  # The user needs no reminder of that.
-                _last_export().forget()
+                last_export().forget()
             raise

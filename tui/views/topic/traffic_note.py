@@ -18,7 +18,7 @@ def traffic_lines(state: ConsoleState, topic: Topic, written: LastWrites) -> Ite
     yield tuple(_last_write_and_mark(state, topic, written))
     past = state.rates.past
     is_drawn = past is not None and state.rates.at <= past.end_ms / 1000 + SHOWN_S
-    if past is not None and is_drawn and (reason := state.past_traffic._why_incomplete(topic, past)):
+    if past is not None and is_drawn and (reason := state.past_traffic.why_incomplete(topic, past)):
         label = "no past" if topic.name in past.missing else "incomplete past"
         yield (TextRun(f"{label}: {safe(reason)}   {state.key('chart')} charts it", Tone.MUTED),)
 

@@ -232,7 +232,7 @@ async def _fetch_or_default(
     """Run a request on the feed, and return `default` if it fails or times out, so that a form can open anyway."""
     try:
         return await asyncio.wait_for(
-            run_on_feed(state.feed, request, _purpose=Purpose.REQUESTED), PREFETCH_TIMEOUT_S
+            run_on_feed(state.feed, request, purpose=Purpose.REQUESTED), PREFETCH_TIMEOUT_S
         )
     except (AdapterError, TimeoutError):
         return default
@@ -250,7 +250,7 @@ async def _fetch_configs(state: ConsoleState, owner: ConfigOwner | None = None) 
     reading = run_on_feed(
         state.feed,
         lambda cluster: read_configs(cluster.operator.admin, owner, with_documentation=True),
-        _purpose=Purpose.REQUESTED,
+        purpose=Purpose.REQUESTED,
     )
     try:
         return await asyncio.wait_for(reading, PREFETCH_TIMEOUT_S)
@@ -277,7 +277,7 @@ async def _fetch_source_topic(state: ConsoleState, like: str | None) -> SourceTo
             run_on_feed(
                 state.feed,
                 lambda cluster: fetch_topic_details(cluster.pool, topic, timeout_s=PREFETCH_TIMEOUT_S),
-                _purpose=Purpose.REQUESTED,
+                purpose=Purpose.REQUESTED,
             ),
             PREFETCH_TIMEOUT_S + 0.5,
         )

@@ -73,7 +73,7 @@ class DeleteTopicDialog(_DeletionDialog):
         is_stale = has_stale_size(snapshot.topics.get(self._topic_name), brokers_with_stale_sizes(snapshot))
         stale_bytes = snapshot.sizes.by_topic.get(self._topic_name) if is_stale else None
         return tuple(
-            _iter_deletion_lines(plan, *settings._cluster_label, per_s, self._state.now(), stale_bytes)
+            _iter_deletion_lines(plan, *settings.cluster_label, per_s, self._state.now(), stale_bytes)
         )
 
 

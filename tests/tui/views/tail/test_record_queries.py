@@ -11,7 +11,7 @@ import pytest
 from ktui._adapters.client.connections.config import ConnectionConfig
 from ktui._tui.actions.command import CommandError
 from ktui._tui.application.command_line import parse
-from ktui._tui.exports.new_files import _last_export
+from ktui._tui.exports.new_files import last_export
 from ktui._tui.views.tail import export_matches
 from tests.support.queries import serve_records
 from tests.tui.harness import Console
@@ -127,7 +127,7 @@ async def test_user_is_reminded_of_an_interrupted_record_export_unless_they_canc
             screen_of(ui).workers.cancel_group(screen_of(ui), "export")
         await ui.until(lambda: not screen_of(ui)._is_exporting)
     assert not exported_files("csv")
-    assert (_last_export().reminder() is None) is is_cancelled
+    assert (last_export().reminder() is None) is is_cancelled
 
 
 @pytest.mark.usefixtures("_stalled_export")

@@ -57,7 +57,7 @@ async def test_saved_order_that_loads_late_leaves_the_cursor_on_its_row() -> Non
     async with console(kraft([topic(f"t-{number:02}", 1 + number) for number in range(60)])) as ui:
         await ui.press("3", "j")
         view = ui.app.pages.view
-        ui.app.state._memory._sorts_to_restore[view._saved_table_name] = ("partitions", True)
+        ui.app.state.memory._sorts_to_restore[view._saved_table_name] = ("partitions", True)
         view.update_view()
         await ui.until(lambda: view.table.listed_rows.row(0).key == "t-59")
         assert view.table.cursor_key == "t-01"

@@ -12,7 +12,7 @@ from ktui._adapters.cluster.model import ClusterSnapshot
 from ktui._adapters.cluster.partitions import Column, Partition, column, partition_at
 from ktui._adapters.cluster.topics import Topic
 from ktui._adapters.common.steps import Steps
-from ktui._tui.cells.partition_cells import BrokerStates, _replica_state, _ReplicaState
+from ktui._tui.cells.partition_cells import BrokerStates, ReplicaState, replica_state
 
 _PARTITIONS_PER_STEP: Final = 50
 
@@ -33,11 +33,11 @@ class Role(IntEnum):
 RolesByBroker: TypeAlias = Mapping[int, Counter[Role]]
 
 _ROLES: Final = {
-    _ReplicaState.DOWN: Role.DOWN,
-    _ReplicaState.SILENT: Role.UNKNOWN,
-    _ReplicaState.IN_SYNC: Role.IN_SYNC,
-    _ReplicaState.ADDING: Role.MOVING,
-    _ReplicaState.LAGGING: Role.OUT_OF_SYNC,
+    ReplicaState.DOWN: Role.DOWN,
+    ReplicaState.SILENT: Role.UNKNOWN,
+    ReplicaState.IN_SYNC: Role.IN_SYNC,
+    ReplicaState.ADDING: Role.MOVING,
+    ReplicaState.LAGGING: Role.OUT_OF_SYNC,
 }
 
 
@@ -51,7 +51,7 @@ def partition_roles(topic: Topic, partition: Partition, states: BrokerStates) ->
     if not partition.replicas and partition.leader >= 0:  # Some compatible servers list only the leader.
         yield partition.leader, Role.LEADER
     for broker in partition.replicas:
-        role = _ROLES[_replica_state(partition, broker, states, topic)]
+        role = _ROLES[replica_state(partition, broker, states, topic)]
         if role is Role.IN_SYNC and broker == partition.leader:
             role = Role.DISPLACED_LEADER if has_displaced_leader(partition) else Role.LEADER
         yield broker, role
