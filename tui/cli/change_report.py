@@ -26,7 +26,7 @@ class ChangeReport:
         """The plans by the identity of their change, which copies of a plan share."""
         self._outcomes: dict[int, dict[str, Any]] = {}
         self._notices: set[str] = set()
-        self._redirection = ExitStack()
+        self.redirection = ExitStack()
         self._is_json = False
         self.is_validated = False
         self.differences: Sequence[Mapping[str, object]] | None = None
@@ -34,7 +34,7 @@ class ChangeReport:
     def use_json(self) -> None:
         """Reserve standard output for the document. The text goes to standard error."""
         self._is_json = True
-        self._redirection.enter_context(redirect_stdout(sys.stderr))
+        self.redirection.enter_context(redirect_stdout(sys.stderr))
 
     def planned(self, plan: ChangePlan) -> None:
         if self._is_json:
@@ -51,7 +51,7 @@ class ChangeReport:
 
     def end(self, error: Exception | None) -> None:
         """Print the document, if it was requested. Scripts rely on its fields."""
-        self._redirection.close()
+        self.redirection.close()
         if not self._is_json:
             return
         states = {_effect(self._plans[key], one["state"]) for key, one in self._outcomes.items()}
@@ -73,7 +73,7 @@ class ChangeReport:
 def reporting_changes() -> Iterator[None]:
     """Follow the changes of the command that runs in the block."""
     report = ChangeReport()
-    with ExitStack() as stack, report._redirection:
+    with ExitStack() as stack, report.redirection:
         stack.callback(OBSERVER.reset, OBSERVER.set(report))
         stack.callback(ON_END.reset, ON_END.set(report.end))
         yield

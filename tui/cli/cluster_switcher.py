@@ -138,8 +138,10 @@ class ClusterSwitcher:
         self._list_position = self._list_position or ClusterListState(
             TimeFormatter(bool(self._options.get("utc")) or known.config.uses_utc)
         )
-        look = resolve_appearance(known.config)
-        app = ClustersApp(known, self._list_position, look=look, has_way_back=has_way_back, sentence=message)
+        appearance = resolve_appearance(known.config)
+        app = ClustersApp(
+            known, self._list_position, look=appearance, has_way_back=has_way_back, sentence=message
+        )
         show_interruptions(app)
         action = app.run()
         if app.failure is not None:

@@ -25,14 +25,16 @@ if TYPE_CHECKING:
 R = TypeVar("R")
 
 
-def _complete_profile(context: click.Context, option: click.Parameter, begun: str) -> list[CompletionItem]:
+def complete_profile_lazily(
+    context: click.Context, option: click.Parameter, begun: str
+) -> list[CompletionItem]:
     """Complete a profile name, importing the completion module only when it is needed."""
     from ktui._tui.cli.completion import complete_profile
 
     return complete_profile(context, option, begun)
 
 
-def _validate_profile_name(_: click.Context, __: click.Parameter, name: str | None) -> str | None:
+def validate_profile_name(_: click.Context, __: click.Parameter, name: str | None) -> str | None:
     """Reject an empty profile name, which usually comes from an unset shell variable.
 
     Ignoring it could change another cluster without the profile's guards.
@@ -105,8 +107,8 @@ _OPTIONS = (
         "--profile",
         metavar="NAME",
         envvar="KTUI_PROFILE",
-        callback=_validate_profile_name,
-        shell_complete=_complete_profile,
+        callback=validate_profile_name,
+        shell_complete=complete_profile_lazily,
         help="Use a profile from config.toml.",
     ),
     click.option(

@@ -16,10 +16,10 @@ from ktui._tui.text.sanitise import safe
 from ktui._tui.text.unsupported import unsupported_names, unsupported_note
 
 
-def print_lines(lines: Iterable[str], *, _end: str = "\n") -> None:
+def print_lines(lines: Iterable[str], *, end: str = "\n") -> None:
     """Print and flush the lines. A closed pipe is ignored, so that it does not change the exit code."""
     with contextlib.suppress(BrokenPipeError), _interruptible_by_signals():
-        sys.stdout.writelines(f"{line}{_end}" for line in lines)
+        sys.stdout.writelines(f"{line}{end}" for line in lines)
         sys.stdout.flush()
 
 

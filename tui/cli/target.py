@@ -30,14 +30,14 @@ NO_CLUSTER_OPTIONS: Final = {
 """
 
 
-def target_from_options(given: dict[str, Any], *, _reads_secrets: bool = True) -> ConnectionConfig:
+def target_from_options(given: dict[str, Any], *, reads_secrets: bool = True) -> ConnectionConfig:
     """Build the connection config from the options. Raises ConfigError if they are invalid.
 
     The command line overrides the profile, which overrides the environment. Any address on the command line
     replaces all of the profile's addresses.
     """
     profile = _load_profile(given["profile"]) if given["profile"] else None
-    if profile is not None and not _reads_secrets:
+    if profile is not None and not reads_secrets:
         profile = replace(profile, client=None, controller_client=None)
     if given.get("server_config"):
         return _target_with_server_config(profile, without_environment(given))

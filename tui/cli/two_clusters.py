@@ -11,7 +11,7 @@ import click
 from ktui._adapters.client.connections.config import ConnectionConfig
 from ktui._adapters.common.errors import AdapterError, ConfigError, WrongClusterError
 from ktui._adapters.live.advice import with_advice
-from ktui._tui.cli.options import _complete_profile, _validate_profile_name, has_address, with_options
+from ktui._tui.cli.options import complete_profile_lazily, has_address, validate_profile_name, with_options
 from ktui._tui.cli.target import ADDRESSES, is_on_command_line
 
 if TYPE_CHECKING:
@@ -37,8 +37,8 @@ def source_and_target_options(source_help: str, target_help: str) -> Callable[[A
                 f"--{role}",
                 f"{role}_profile",
                 metavar="PROFILE",
-                callback=_validate_profile_name,
-                shell_complete=_complete_profile,
+                callback=validate_profile_name,
+                shell_complete=complete_profile_lazily,
                 help=text,
             )
             for role, text in (("source", source_help), ("target", target_help))

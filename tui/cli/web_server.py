@@ -58,15 +58,15 @@ class ConsoleServer(Server):
         host: str,
         port: int = 8000,
         title: str = "ktui",
-        _proxy: PublicUrl | None = None,
+        proxy: PublicUrl | None = None,
     ) -> None:
-        self._proxy = _proxy
-        self._prefix = "" if _proxy is None else _proxy.prefix
+        self._proxy = proxy
+        self._prefix = "" if proxy is None else proxy.prefix
         super().__init__(
             command, host=host, port=port, title=title, templates_path=Path(__file__).with_name("web")
         )
-        if _proxy is not None:
-            self.public_url = _proxy.origin + _proxy.prefix
+        if proxy is not None:
+            self.public_url = proxy.origin + proxy.prefix
 
     def serve(self, debug: bool = False) -> None:
         """Serve until ctrl+c. Raises ConfigError if the installed textual-serve lacks a method that the request
@@ -210,20 +210,20 @@ class _SizeLimitedService:
         await self._resize(clamp_dimension("width", width), clamp_dimension("height", height))
 
 
-def clamp_dimension(name: str, asked: object) -> int:
+def clamp_dimension(name: str, requested: object) -> int:
     """Return the requested terminal width or height, clamped to the limits, or the default if it is not a number."""
     try:
-        return min(max(int(str(asked)), 1), _MAX_SIZE[name])
+        return min(max(int(str(requested)), 1), _MAX_SIZE[name])
     except ValueError:
         return _DEFAULT_SIZE[name]
 
 
-def is_allowed_host(listens: str, asked: str) -> bool:
-    """Return whether the Host header `asked` refers to the server that listens on `listens`.
+def is_allowed_host(listens: str, host_header: str) -> bool:
+    """Return whether the Host header `host_header` refers to the server that listens on `listens`.
 
     A wildcard address (0.0.0.0, ::) accepts any hostname.
     """
-    if (host := _hostname(asked)) == "" and asked:
+    if (host := _hostname(host_header)) == "" and host_header:
         return False
     if (address := _ip_address(listens)) is not None and address.is_unspecified:
         return True

@@ -50,7 +50,7 @@ async def proxied(capsys):
     from ktui._tui.cli.web_server import ConsoleServer
 
     server = ConsoleServer(
-        "false hunter2", host="0.0.0.0", _proxy=parse_public_url("https://tools.example/kafka")
+        "false hunter2", host="0.0.0.0", proxy=parse_public_url("https://tools.example/kafka")
     )
     async with TestClient(TestServer(await server._make_app()), headers={"Host": "tools.example"}) as client:
         client.printed = capsys.readouterr().out

@@ -67,7 +67,7 @@ def test_commands_of_problems_name_their_cluster_beside_the_released_field(optio
         command = document["next_command"]
         assert value not in document["next"]
         assert (command is not None) == document["next"].startswith("ktui ")
-        assert alert_annotations(None, problem, _options=options).get("next_command") == command
+        assert alert_annotations(None, problem, options=options).get("next_command") == command
         commands += command.split(" && ") if command else []
     assert len(commands) > 10
     assert {option_of(command, option) for command in commands} == {value}
@@ -125,7 +125,7 @@ def test_only_the_command_for_a_connector_repeats_the_typed_connect_workers(twin
         problem = Problem(
             ProblemKind.TASK_FAILED, replace(SUBJECT, connect=twin_at), Severity.RED, next=action
         )
-        commands = alert_annotations(None, problem, _options=options_with_zookeeper(target)).get(
+        commands = alert_annotations(None, problem, options=options_with_zookeeper(target)).get(
             "next_command"
         )
         for command in commands.split(" && ") if commands else ():

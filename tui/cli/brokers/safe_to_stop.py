@@ -75,7 +75,7 @@ async def check_safe_to_stop(
     while True:
         try:
             async with open_cluster(target, with_settings=True) as cluster:
-                judgement = await _poll_until_safe(cluster, ids, rack, margin, wait)
+                assessment = await _poll_until_safe(cluster, ids, rack, margin, wait)
             break
         except (RequestError, NotSupportedError) as error:
             print_error(with_advice(error))
@@ -84,13 +84,13 @@ async def check_safe_to_stop(
             if not (_is_transient(error) and wait.keep_waiting(str(error))):
                 raise
             await asyncio.sleep(RETRY_INTERVAL_S)
-    for detail in dict.fromkeys(describe_blocker(reason) for reason in judgement.blocks if reason.detail):
+    for detail in dict.fromkeys(describe_blocker(reason) for reason in assessment.blocks if reason.detail):
         print_error(detail)
     if as_json:
-        print_json(verdicts_document(judgement))
+        print_json(verdicts_document(assessment))
     else:
-        print_text(verdict_lines(judgement))
-    return _EXIT_CODES[judgement.answer]
+        print_text(verdict_lines(assessment))
+    return _EXIT_CODES[assessment.answer]
 
 
 def _is_transient(error: AdapterError) -> bool:
@@ -121,21 +121,21 @@ async def _poll_until_safe(
         polls_controllers=bool(cluster.target.bootstrap_controllers),
     )
     while True:
-        judgement = await check.check()
-        if not judgement.may_stop:
+        assessment = await check.check()
+        if not assessment.may_stop:
             _require_nodes_exist(cluster.newest(), ids)
-            if any(reason.is_permanent for reason in judgement.blocks) or not wait.keep_waiting(
-                waiting_reason(judgement)
+            if any(reason.is_permanent for reason in assessment.blocks) or not wait.keep_waiting(
+                waiting_reason(assessment)
             ):
-                return judgement
+                return assessment
             continue
         was_partial, snapshot = snapshot.is_partial, await cluster.snapshot()
         if not snapshot.is_partial:
             if not was_partial:  # otherwise the yes may predate the latest metadata
-                return judgement
+                return assessment
         elif not wait.keep_waiting("the cluster metadata is incomplete"):
             print_read_failures(snapshot.faults)
-            return with_blocks(judgement, unverified_blocks(MissingEvidence.METADATA))
+            return with_blocks(assessment, unverified_blocks(MissingEvidence.METADATA))
 
 
 def _require_nodes_exist(snapshot: ClusterSnapshot, nodes: Sequence[int]) -> None:

@@ -22,16 +22,16 @@ _NOUNS: Final = {
 }
 
 
-def verdict_lines(judgement: StopAssessment) -> Iterator[str]:
+def verdict_lines(assessment: StopAssessment) -> Iterator[str]:
     """Yield a verdict for each node, or one for all nodes together, followed by its blockers and warnings."""
-    if judgement.are_together and len(judgement.verdicts) > 1:
-        subject = format_nodes([verdict.id for verdict in judgement.verdicts], _common_noun(judgement))
-        combined = combine_verdicts(judgement)
-        label = outage_label(combined) if judgement.may_stop else None
-        yield f"{subject} together: {judgement.answer}" + (f", but {label}" if label else "")
+    if assessment.are_together and len(assessment.verdicts) > 1:
+        subject = format_nodes([verdict.id for verdict in assessment.verdicts], _common_noun(assessment))
+        combined = combine_verdicts(assessment)
+        label = outage_label(combined) if assessment.may_stop else None
+        yield f"{subject} together: {assessment.answer}" + (f", but {label}" if label else "")
         yield from _reason_lines(combined)
         return
-    for verdict in judgement.verdicts:
+    for verdict in assessment.verdicts:
         yield f"{_node_name(verdict)}: {_format_answer(verdict)}"
         yield from _reason_lines(verdict)
 
@@ -52,17 +52,17 @@ def _reason_lines(verdict: StopVerdict) -> Iterator[str]:
         yield f"  {unverified}"
 
 
-def waiting_reason(judgement: StopAssessment) -> str:
+def waiting_reason(assessment: StopAssessment) -> str:
     """Describe the first blocker, without its countdown, so that the text changes only when the blocker does."""
-    verdict = next(verdict for verdict in judgement.verdicts if not verdict.may_stop)
+    verdict = next(verdict for verdict in assessment.verdicts if not verdict.may_stop)
     return f"{_node_name(verdict)}: {describe_stop_reason(replace(verdict.blocks[0], ready_in_s=None))}"
 
 
-def verdicts_document(judgement: StopAssessment) -> dict[str, Any]:
+def verdicts_document(assessment: StopAssessment) -> dict[str, Any]:
     """Return the JSON representation of the verdicts. Scripts rely on its fields."""
     return {
-        "may_stop": judgement.may_stop,
-        "answer": str(judgement.answer),
+        "may_stop": assessment.may_stop,
+        "answer": str(assessment.answer),
         "nodes": [
             {
                 "id": verdict.id,
@@ -77,7 +77,7 @@ def verdicts_document(judgement: StopAssessment) -> dict[str, Any]:
                 "is_away": verdict.is_away,
                 "is_active_controller": verdict.is_active,
             }
-            for verdict in judgement.verdicts
+            for verdict in assessment.verdicts
         ],
     }
 

@@ -108,7 +108,7 @@ class ChangeCommand(StrictCommand):
         run_command(
             lambda: self.finish(
                 change_cluster(
-                    target, change, confirmed=confirmed, is_tried=validate_only, _compares=compares
+                    target, change, confirmed=confirmed, is_tried=validate_only, compares=compares
                 ),
                 given,
             )

@@ -42,12 +42,12 @@ async def change_cluster(
     confirmed: str | None = None,
     is_tried: bool = False,
     tells: Callable[[str], None] = print_change_result,
-    _compares: bool = False,
+    compares: bool = False,
 ) -> int:
     """Connect to the cluster, apply the change and return the exit code.
 
     With `is_tried`, the cluster only validates the change. `tells` receives the success message.
-    With `_compares`, a topic to create is compared with an existing one.
+    With `compares`, a topic to create is compared with an existing one.
     """
     scope = operation_for(change).read_scope(change)
     async with open_cluster(target, for_change=True, scope=scope) as cluster:
@@ -57,7 +57,7 @@ async def change_cluster(
                 return await validate_change(cluster.operator, change)
             return await execute_change(cluster.operator, change, confirmed=confirmed, tells=tells)
         except RequestError as error:
-            if _compares and isinstance(change, CreateTopic):
+            if compares and isinstance(change, CreateTopic):
                 await _note_differences(cluster, change, error)
             raise
 
@@ -104,7 +104,7 @@ async def execute_change(
             _print_objections(plan)  # They often explain the rejection.
             raise
         current_report().is_validated = obstacle is None and ONE_PARTITION not in plan.warnings
-        return report_dry_run([plan], tells, _obstacle=obstacle)
+        return report_dry_run([plan], tells, obstacle=obstacle)
     for warning in plan.warnings:
         print_error(f"note: {safe(warning)}")
     confirmation = await obtain_confirmation(plan, confirmed)
@@ -134,17 +134,17 @@ def print_plan_notes(operator: ChangeExecutor, plan: ChangePlan, *, then: str) -
 
 def report_dry_run(
     plans: Sequence[ChangePlan],
-    tells: Callable[[str], None] = print_change_result,
+    report: Callable[[str], None] = print_change_result,
     *,
-    _obstacle: str | None = NO_VALIDATION,
+    obstacle: str | None = NO_VALIDATION,
 ) -> int:
-    """Report the plans of `--dry-run` through `tells`, and return the exit code."""
+    """Report the plans of `--dry-run` through `report`, and return the exit code."""
     for plan in plans:
         current_report().planned(plan)  # The command may have added warnings.
         for line in (f"Would send {plan.request}", *fit_facts(plan.facts)):
-            tells(safe(line))
+            report(safe(line))
         _print_objections(plan)
-    _print_unvalidated(plans, _obstacle)
+    _print_unvalidated(plans, obstacle)
     print_error(_DRY_RUN_NOTE)
     return ExitCode.DONE
 
@@ -237,9 +237,9 @@ async def prompt_line(prompt: str) -> str | None:
     """Prompt on standard error and return the line that the user enters, without its newline, or None at end of
     input.
     """
-    *plan, question = prompt.split("\n")
+    *plan, prompt_text = prompt.split("\n")
     # The question may contain a name to copy, whose spaces must not become line breaks.
-    sys.stderr.write("\n".join([*(fit_text(line, sys.stderr) for line in plan), question]))
+    sys.stderr.write("\n".join([*(fit_text(line, sys.stderr) for line in plan), prompt_text]))
     sys.stderr.flush()
     line: str | Exception = ""
     try:
@@ -283,11 +283,11 @@ def _is_always_shown(progress: ChangeProgress) -> bool:
     return progress.stage is ChangeStage.LOST or progress.cancel_wait is not None
 
 
-def report_outcome(outcome: ChangeOutcome, tells: Callable[[str], None] = print_change_result) -> int:
+def report_outcome(outcome: ChangeOutcome, report: Callable[[str], None] = print_change_result) -> int:
     """Print the outcome of a change with its notes, and return the matching exit code."""
     is_success = outcome.state in _SUCCESS_STATES
     if is_success:
-        tells(safe(outcome.sentence))
+        report(safe(outcome.sentence))
     else:
         print_error(safe(outcome.sentence))
     for note in outcome.notes:

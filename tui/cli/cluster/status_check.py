@@ -154,33 +154,33 @@ def worst_code(codes: Collection[ExitCode]) -> ExitCode:
     return ExitCode.UNHEALTHY if ExitCode.UNHEALTHY in codes else max(codes)
 
 
-def health_exit_code(snapshot: ClusterSnapshot, wrong: ProblemsSnapshot | None = None) -> ExitCode:
+def health_exit_code(snapshot: ClusterSnapshot, problems: ProblemsSnapshot | None = None) -> ExitCode:
     """Return the exit code without `--strict`. An incomplete snapshot can only prove that the cluster is unhealthy.
 
-    `wrong` is the list of problems that is printed, so problems that the profile ignores do not count.
+    `problems` is the list of problems that is printed, so problems that the profile ignores do not count.
     """
     from ktui._adapters.live.problem_detector import ProblemDetector
     from ktui._adapters.problems.model import ProblemKind
 
-    if wrong is None:
-        wrong = ProblemDetector().check(snapshot, now=snapshot.taken_at)
-    if unreachable_listeners(wrong) is not None or wrong.of(ProblemKind.CLUSTER_MISMATCH):
+    if problems is None:
+        problems = ProblemDetector().check(snapshot, now=snapshot.taken_at)
+    if unreachable_listeners(problems) is not None or problems.of(ProblemKind.CLUSTER_MISMATCH):
         return ExitCode.NO_CONNECTION
     if snapshot.authentication_fault is not None:
         return ExitCode.NO_CONNECTION
-    if any(map(_fails_health_check, wrong.problems)) or _is_controller_unreported(snapshot):
+    if any(map(_fails_health_check, problems.problems)) or _is_controller_unreported(snapshot):
         return ExitCode.UNHEALTHY
-    if any(_refuses_clients(snapshot, each) for each in wrong.of(ProblemKind.BROKER_NOT_RESPONDING)):
+    if any(_refuses_clients(snapshot, each) for each in problems.of(ProblemKind.BROKER_NOT_RESPONDING)):
         return ExitCode.UNHEALTHY
     return ExitCode.NO_CONNECTION if snapshot.is_partial or snapshot.is_unanswered else ExitCode.DONE
 
 
-def unreachable_listeners(wrong: ProblemsSnapshot) -> Problem | None:
+def unreachable_listeners(problems: ProblemsSnapshot) -> Problem | None:
     """Return the problem raised when no broker is reachable at its advertised address, or None if it is absent."""
     from ktui._adapters.problems.model import SuggestedAction
 
     return next(
-        (problem for problem in wrong.problems if problem.next is SuggestedAction.CHECK_LISTENERS), None
+        (problem for problem in problems.problems if problem.next is SuggestedAction.CHECK_LISTENERS), None
     )
 
 

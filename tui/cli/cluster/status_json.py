@@ -44,7 +44,7 @@ def status_document(
         "brokers": [_broker_document(broker, snapshot, problems) for broker in snapshot.brokers],
         "counts": partition_counts(snapshot),
         **_unjudged_fields(snapshot),
-        "problems": _partition_documents(snapshot, unhealthy),
+        "problems": partition_documents(snapshot, unhealthy),
         "problems_total": count_unhealthy_partitions(snapshot) if snapshot.knows_topics else None,
         "faults": [*_controller_faults(snapshot), *map(_fault_document, snapshot.faults)],
         "unsupported": unsupported_data(snapshot),
@@ -115,7 +115,7 @@ def _partitions_in_class(snapshot: ClusterSnapshot, wanted: PartitionClass) -> I
                         yield topic, partition_at(topic.table, index), partition_class
 
 
-def _partition_documents(snapshot: ClusterSnapshot, problems: Iterable[ClassifiedPartition]) -> list[Json]:
+def partition_documents(snapshot: ClusterSnapshot, problems: Iterable[ClassifiedPartition]) -> list[Json]:
     """Return the JSON representations of unhealthy partitions."""
     stalls = Stalls.from_snapshot(snapshot)
     return [_partition_document(snapshot, stalls, *problem) for problem in problems]

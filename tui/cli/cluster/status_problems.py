@@ -31,7 +31,7 @@ _AREA_LABELS: Final = {
 _TITLES: Final = ("", "PROBLEM", "DURATION", "IMPACT", "NEXT")
 
 
-def problems_document(view: ProblemsSnapshot, not_looked_at: Sequence[str]) -> dict[str, Any]:
+def problems_document(view: ProblemsSnapshot, unchecked: Sequence[str]) -> dict[str, Any]:
     """Return the JSON fields that list the problems and the areas that were not checked.
 
     `not_known` lists the areas whose check failed, so that an empty problem list is not mistaken for a healthy
@@ -41,7 +41,7 @@ def problems_document(view: ProblemsSnapshot, not_looked_at: Sequence[str]) -> d
 
     return {
         "wrong": list(map(problem_document, view.problems)),
-        "not_looked_at": list(not_looked_at),
+        "not_looked_at": list(unchecked),
         "not_known": list(view.not_known),
     }
 
@@ -51,12 +51,12 @@ def problem_list_lines(
     now: float,
     *,
     limit: int | None,
-    not_looked_at: Sequence[str] = (),
+    unchecked: Sequence[str] = (),
     passes: bool = True,
     target: ConnectionConfig | None = None,
 ) -> Iterator[str]:
     """Yield the headline, at most `limit` problems and an empty line. `passes` says whether the exit code is 0."""
-    yield _headline(view, not_looked_at, passes=passes)
+    yield _headline(view, unchecked, passes=passes)
     shown = _within_limit(view.problems, limit)
     if shown:
         yield from table_lines(
@@ -66,8 +66,8 @@ def problem_list_lines(
         yield f"  and {len(view.problems) - len(shown)} more (use --all to list them)"
     if len(view.counted_problems) > 1 and (steps := recovery_steps(view.problems)):
         yield f"Next: {describe_recovery(steps)}"
-    if not_looked_at:
-        yield f"Not checked: {', '.join(_AREA_LABELS.get(area, area) for area in not_looked_at)}"
+    if unchecked:
+        yield f"Not checked: {', '.join(_AREA_LABELS.get(area, area) for area in unchecked)}"
     yield ""
 
 
@@ -81,8 +81,8 @@ def _headline(view: ProblemsSnapshot, unchecked: Sequence[str], *, passes: bool)
     """Return the first line of the output, which summarises the problems and the areas that are unknown."""
     if (unreachable := unreachable_listeners(view)) is not None:
         return f"Cluster unreachable: {safe(unreachable.reason or '')}"
-    not_known = [area for area in view.not_known if area not in unchecked]
-    unknown_suffix = f"; unknown: {', '.join(map(safe, not_known))}" if not_known else ""
+    unknown = [area for area in view.not_known if area not in unchecked]
+    unknown_suffix = f"; unknown: {', '.join(map(safe, unknown))}" if unknown else ""
     if not view.counted_problems and not passes:
         return f"Health could not be confirmed{unknown_suffix}"
     if not view.counted_problems and (notice := stopped_groups_notice(view)):

@@ -67,7 +67,7 @@ def _named_cluster(context: click.Context) -> ConnectionConfig | None:
         given["command_config"] = os.path.expanduser(given["command_config"])  # noqa: PTH111 - never raises
     try:
         with context.scope(cleanup=False):
-            return target_from_options(given, _reads_secrets=False)
+            return target_from_options(given, reads_secrets=False)
     except ConfigError:
         return None
 

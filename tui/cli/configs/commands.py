@@ -78,7 +78,7 @@ def show_configs(
             is_documented=is_documented,
             as_json=as_json,
             as_csv=as_csv,
-            _may_be_key=may_be_key,
+            may_be_key=may_be_key,
         )
     )
 

@@ -33,18 +33,18 @@ async def show_configs(
     is_documented: bool,
     as_json: bool,
     as_csv: bool = False,
-    _may_be_key: bool = False,
+    may_be_key: bool = False,
 ) -> int:
     """Print the configs of a topic, broker or group, and return the exit code.
 
     Without `keys` or `is_all`, only overrides are printed. Raises RequestError if a key does not exist.
-    `_may_be_key` says that the topic's name could have been meant as a config.
+    `may_be_key` says that the topic's name could have been meant as a config.
     """
     async with open_cluster(target, scope=BROKERS) as cluster:
         await cluster.snapshot()
         admin = cluster.operator.admin
         if owner.kind is ConfigResourceType.TOPIC:
-            await _require_topic(admin, owner.name, may_be_key=_may_be_key)
+            await _require_topic(admin, owner.name, may_be_key=may_be_key)
         values = await read_configs(admin, owner, with_documentation=is_documented)
     selected = [
         values[key] for key in sorted(values) if _should_show(values[key], owner, keys, is_all=is_all)

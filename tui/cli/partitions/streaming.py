@@ -26,7 +26,7 @@ def print_json_list(head: Mapping[str, object], name: str, items: Iterator[objec
             separator = ", "
         yield "]}\n"
 
-    print_lines(pieces(), _end="")
+    print_lines(pieces(), end="")
 
 
 def streamed_table_lines(

@@ -75,10 +75,10 @@ class InputRecords:
     position: InputPosition = field(default_factory=InputPosition)
     is_single_record: bool = field(default=False, kw_only=True)
     """Whether the whole input counts as one line."""
-    _check: ProduceCheck | None = field(default=None, kw_only=True)
+    check: ProduceCheck | None = field(default=None, kw_only=True)
 
     async def __aiter__(self) -> AsyncIterator[NewRecord | None]:
-        line_number, buffer, check = 1, bytearray(), self._check
+        line_number, buffer, check = 1, bytearray(), self.check
         next_chunk = self._start_read()
         while True:
             if not next_chunk.done():
@@ -162,7 +162,7 @@ async def produce_lines(
             print_note(schemas.failure)
         if target.is_dry_run and schemas.parts and not as_json:
             print_note(check.schema_warning(schemas.parts))
-        records = InputRecords(lines, is_single_record=is_single_record, _check=check)
+        records = InputRecords(lines, is_single_record=is_single_record, check=check)
         if terminal is not None:
             records = replace(records, read=terminal.read)
         change = Produce(

@@ -92,7 +92,7 @@ class SearchProgress:
         self._is_long = False
         self._is_hidden = False
         self._line = ProgressLine()
-        self._printed: set[str] = set()
+        self.printed: set[str] = set()
         """The messages that were printed as text while following, which the summary does not repeat."""
 
     @asynccontextmanager
@@ -131,7 +131,7 @@ class SearchProgress:
             write_error(json.dumps({"note": message, "time": iso_utc(time.time_ns() // 1_000_000)}) + "\n")
         else:
             self._line.show("")
-            self._printed.add(message)
+            self.printed.add(message)
             print_error(message)
 
     def update(self, view: TailSnapshot) -> None:
@@ -189,7 +189,7 @@ async def tail_topic(
                 await printer.print_remaining(records)
             records.dropped = engine.state.matched - printer.begun
             _print_summary(
-                engine.state.view(), StopReason.INTERRUPT, as_json=as_json, printed=progress._printed
+                engine.state.view(), StopReason.INTERRUPT, as_json=as_json, printed=progress.printed
             )
         raise
     finally:
@@ -197,7 +197,7 @@ async def tail_topic(
     if not as_json and printer.first is not None and not engine.view.hints:
         for hint in tail_text.format_hints(printer.first, decoder):
             print_error(f"note: {hint}")
-    return _finish(engine, as_json=as_json, printed=progress._printed)
+    return _finish(engine, as_json=as_json, printed=progress.printed)
 
 
 async def query_topic(
@@ -233,14 +233,14 @@ async def query_topic(
     except asyncio.CancelledError:
         with suppress(TimeoutError, BrokenPipeError):
             await asyncio.wait_for(_print_counts(runner, as_json=as_json, as_csv=as_csv), _FLUSH_TIMEOUT_S)
-        _print_summary(runner.view, StopReason.INTERRUPT, as_json=as_json, printed=progress._printed)
+        _print_summary(runner.view, StopReason.INTERRUPT, as_json=as_json, printed=progress.printed)
         raise
     finally:
         await brokers.close()
     if spec.query.count_by is None:
         await printer.finish(runner.view)
     await _print_counts(runner, as_json=as_json, as_csv=as_csv)
-    return _finish(runner, as_json=as_json, printed=progress._printed)
+    return _finish(runner, as_json=as_json, printed=progress.printed)
 
 
 async def _print_counts(runner: QueryRunner, *, as_json: bool, as_csv: bool) -> None:

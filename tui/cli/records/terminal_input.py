@@ -37,7 +37,7 @@ class TerminalInput:
         self._loop = asyncio.get_running_loop()
         self._saved = termios.tcgetattr(0)
         self._lines: SimpleQueue[bytes | OSError] = SimpleQueue()
-        self._answer: asyncio.Future[bytes] | None = None
+        self._response: asyncio.Future[bytes] | None = None
         self._echoed: list[str] = []
         self._input_at = 0.0
         self._is_suspended = False
@@ -94,15 +94,15 @@ class TerminalInput:
         if self._lines.empty() and not self._editor.line:
             _write(f"{fit_text(hint, sys.stderr)}\n")
 
-    async def confirm(self, question: str) -> bool:
+    async def confirm(self, prompt: str) -> bool:
         """Ask a yes/no question. Earlier input, and the rest of a paste, remain records and cannot answer it."""
         while self._loop.time() < self._input_at + _PASTE_PAUSE_S:  # noqa: ASYNC110 - silence is not an event
             await asyncio.sleep(_PASTE_PAUSE_S)
         unfinished = self._editor.take_line()
         self._flush_echo()
-        self._answer = self._loop.create_future()
-        _write(("\n" if unfinished else "") + fit_text(f"{question} [y/N]", sys.stderr) + " ")
-        if (await self._answer).strip().lower() not in (b"y", b"yes"):
+        self._response = self._loop.create_future()
+        _write(("\n" if unfinished else "") + fit_text(f"{prompt} [y/N]", sys.stderr) + " ")
+        if (await self._response).strip().lower() not in (b"y", b"yes"):
             return False
         self._editor.insert(unfinished)
         self._flush_echo()
@@ -126,8 +126,8 @@ class TerminalInput:
         self._echoed.clear()
 
     def _deliver(self, lines: bytes) -> None:
-        if self._answer is not None and not self._answer.done():
-            self._answer.set_result(lines)
+        if self._response is not None and not self._response.done():
+            self._response.set_result(lines)
         else:
             self._lines.put(lines)
 

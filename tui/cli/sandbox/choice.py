@@ -48,16 +48,16 @@ class SandboxOptions:
     metrics_agents: tuple[str, ...] = ()
 
 
-def build_sandbox_spec(asked: SandboxOptions) -> SandboxSpec:
+def build_sandbox_spec(options: SandboxOptions) -> SandboxSpec:
     """Build the spec of the sandbox to start. Omitted options keep the values of an existing sandbox in the
     directory.
     """
-    version = None if asked.kafka_version is None else exact_version(asked.kafka_version)
-    mode = SandboxMode(asked.mode) if asked.mode else _default_mode(version)
-    data_dir = (asked.data_dir or default_data_dir(mode)).expanduser().resolve()
+    version = None if options.kafka_version is None else exact_version(options.kafka_version)
+    mode = SandboxMode(options.mode) if options.mode else _default_mode(version)
+    data_dir = (options.data_dir or default_data_dir(mode)).expanduser().resolve()
     state = load_state(data_dir)
     previous = state.spec(data_dir) if state else None
-    if previous and asked.mode is None and (version is None or previous.mode in VERSIONS[version]):
+    if previous and options.mode is None and (version is None or previous.mode in VERSIONS[version]):
         mode = previous.mode
     is_same_kind = previous is not None and previous.mode is mode
     brokers = previous.brokers if previous and is_same_kind else DEFAULT_BROKERS
@@ -67,20 +67,20 @@ def build_sandbox_spec(asked: SandboxOptions) -> SandboxSpec:
     return SandboxSpec(
         mode,
         data_dir,
-        brokers=asked.brokers or brokers,
-        controllers=asked.controllers or controllers,
-        properties=_parse_properties(asked.properties) or kept.properties,
-        security=_parse_security(asked.security) if asked.security else security,
+        brokers=options.brokers or brokers,
+        controllers=options.controllers or controllers,
+        properties=_parse_properties(options.properties) or kept.properties,
+        security=_parse_security(options.security) if options.security else security,
         kafka_version=version or (previous.kafka_version if previous and is_same_kind else None),
-        connect_workers=int(asked.with_connect),
-        is_combined=asked.combined or (previous is not None and is_same_kind and previous.is_combined),
-        broker_properties=_parse_properties(asked.broker_properties, "--broker-property")
+        connect_workers=int(options.with_connect),
+        is_combined=options.combined or (previous is not None and is_same_kind and previous.is_combined),
+        broker_properties=_parse_properties(options.broker_properties, "--broker-property")
         or kept.broker_properties,
-        controller_properties=_parse_properties(asked.controller_properties, "--controller-property")
+        controller_properties=_parse_properties(options.controller_properties, "--controller-property")
         or kept.controller_properties,
-        release_version=asked.release_version,
-        metrics_agents=tuple(map(MetricsAgent, asked.metrics_agents))
-        or ((MetricsAgent.JMX_EXPORTER,) if asked.with_metrics else ()),
+        release_version=options.release_version,
+        metrics_agents=tuple(map(MetricsAgent, options.metrics_agents))
+        or ((MetricsAgent.JMX_EXPORTER,) if options.with_metrics else ()),
     )
 
 
@@ -89,25 +89,25 @@ def _default_mode(version: str | None) -> SandboxMode:
     return VERSIONS[version][0] if version else SandboxMode.KRAFT
 
 
-def existing_sandboxes(asked: SandboxOptions, progress: Progress) -> list[Sandbox]:
+def existing_sandboxes(options: SandboxOptions, progress: Progress) -> list[Sandbox]:
     """Return the sandboxes that match the options and have a state file. The list may be empty."""
     return [
         Sandbox.at(directory, progress)
-        for directory in _candidate_directories(asked)
+        for directory in _candidate_directories(options)
         if load_state(directory) is not None
     ]
 
 
-def sandboxes_to_show(asked: SandboxOptions, progress: Progress) -> list[Sandbox]:
+def sandboxes_to_show(options: SandboxOptions, progress: Progress) -> list[Sandbox]:
     """Return the running sandboxes, or else the first stopped one, or else one that has never been started."""
-    found = existing_sandboxes(asked, progress)
+    found = existing_sandboxes(options, progress)
     running = [sandbox for sandbox in found if sandbox.status().is_running]
-    return running or found[:1] or [Sandbox(build_sandbox_spec(asked), progress)]
+    return running or found[:1] or [Sandbox(build_sandbox_spec(options), progress)]
 
 
-def find_sandbox_with_node(asked: SandboxOptions, node: str, progress: Progress) -> Sandbox:
+def find_sandbox_with_node(options: SandboxOptions, node: str, progress: Progress) -> Sandbox:
     """Return the sandbox that contains the node. Raises UsageError if there is no sandbox or more than one matches."""
-    found = existing_sandboxes(asked, progress)
+    found = existing_sandboxes(options, progress)
     running = [sandbox for sandbox in found if sandbox.status().is_running] or found
     candidates = [
         sandbox for sandbox in running if node in {node_status.name for node_status in sandbox.status().nodes}

@@ -31,19 +31,19 @@ _CHILD_GRACE_S: Final = 3.0
 _PARENT_POLL_S: Final = 0.5
 
 
-def run_console_on_sandbox(asked: SandboxOptions) -> int:
+def run_console_on_sandbox(options: SandboxOptions) -> int:
     """Start the sandbox, run the console on it, and stop the sandbox afterwards unless it was already running.
 
     Returns the console's exit code, or 128 plus the number of the signal that interrupted this process.
     """
-    sandbox = Sandbox(build_sandbox_spec(asked), print_progress, is_guarded=True)
+    sandbox = Sandbox(build_sandbox_spec(options), print_progress, is_guarded=True)
     offer_to_stop_orphan(sandbox)
     was_running = sandbox.status().is_running
     was_interrupted = False
     try:
         with _raise_on_signals():
             status = sandbox.up()
-            wants_traffic = asked.traffic is not False
+            wants_traffic = options.traffic is not False
             return (
                 _run_console_process(status, wants_traffic)
                 if _is_terminal()

@@ -77,9 +77,9 @@ def _listener_args(listener: ConnectionMethod) -> list[str]:
     return ["-b", listener.bootstrap_servers, "-c", shlex.quote(str(listener.command_config))]
 
 
-def down_command(folder: Path) -> str:
+def down_command(directory: Path) -> str:
     """Return the shell command that stops the sandbox in this directory."""
-    return unbroken(f"ktui sandbox down --data-dir {shlex.quote(str(folder))}")
+    return unbroken(f"ktui sandbox down --data-dir {shlex.quote(str(directory))}")
 
 
 def _address_args(status: SandboxStatus) -> list[str]:

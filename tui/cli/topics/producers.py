@@ -56,12 +56,12 @@ async def list_producers(target: ConnectionConfig, name: str, *, as_json: bool, 
     return ExitCode.DONE
 
 
-def producers_document(name: str, told: TopicProducers) -> dict[str, Any]:
+def producers_document(name: str, producers: TopicProducers) -> dict[str, Any]:
     """Return a topic's producers and any read failures as a JSON document. Unknown values are null."""
     return {
         "topic": name,
-        "producers": [_producer_document(producer) for producer in told.producers],
-        "faults": fault_documents(told.faults),
+        "producers": [_producer_document(producer) for producer in producers.producers],
+        "faults": fault_documents(producers.faults),
     }
 
 

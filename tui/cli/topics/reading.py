@@ -14,7 +14,7 @@ from ktui._adapters.cluster.problems.stalls import Stalls
 from ktui._adapters.live.oneshot import open_cluster
 from ktui._adapters.polling.scope import WHOLE_CLUSTER
 from ktui._frozen import frozen
-from ktui._tui.cli.cluster.status_json import ClassifiedPartition, _partition_documents, unhealthy_partitions
+from ktui._tui.cli.cluster.status_json import ClassifiedPartition, partition_documents, unhealthy_partitions
 from ktui._tui.cli.colour import supports_colour
 from ktui._tui.cli.csv_output import print_csv
 from ktui._tui.cli.exits import ExitCode
@@ -124,7 +124,7 @@ def _print_partitions(snapshot: ClusterSnapshot, options: TopicListOptions) -> N
         return
     names = {topic.name for topic, _, _ in problems}
     document = list_document(snapshot, (topic for topic in snapshot.topics if topic.name in names))
-    document["problems"] = _partition_documents(snapshot, problems)
+    document["problems"] = partition_documents(snapshot, problems)
     if options.as_csv:
         print_csv(_CSV_PARTITION_COLUMNS, document["problems"])
         print_caveats(snapshot, snapshot.faults)

@@ -24,15 +24,15 @@ _ERRORS: Final = BackgroundPrinter(2)
 
 
 def alert_annotations(
-    profile: str | None, problem: Problem, *, _options: Sequence[str] = ()
+    profile: str | None, problem: Problem, *, options: Sequence[str] = ()
 ) -> Mapping[str, str]:
     """Return the summary, description and next step for a problem's alert.
 
     A suggested ktui command includes the profile, since the person on call may have several. `next_command`
-    has all the `_options` that select the cluster.
+    has all the `options` that select the cluster.
     """
-    with naming_cluster(_options):
-        command = next_command(problem) if _options else None
+    with naming_cluster(options):
+        command = next_command(problem) if options else None
     step = shell_step(problem)
     if profile is not None and step.startswith("ktui "):
         step = f"ktui -p {shlex.quote(profile)} {step.removeprefix('ktui ')}"

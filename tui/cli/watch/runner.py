@@ -141,7 +141,7 @@ def _watch_config(target: WatchTarget, options: WatchOptions, *, is_alone: bool)
         open_target=target.open_target,
         receivers=options.receivers,
         annotate=partial(
-            alert_annotations, None if target.profile is None else target.name, _options=target._options
+            alert_annotations, None if target.profile is None else target.name, options=target.options
         ),
         say=partial(log_status, target.name),
         on_alert=partial(print_alert, as_json=options.as_json),

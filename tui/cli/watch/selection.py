@@ -44,7 +44,7 @@ class WatchTarget:
     name: str
     open_target: Callable[[], ConnectionConfig]
     profile: Profile | None = None
-    _options: Sequence[str] = ()
+    options: Sequence[str] = ()
     """The options that select the cluster in a suggested command."""
 
     def receivers(self) -> list[Receiver]:

@@ -66,7 +66,7 @@ async def test_likely_mistake_is_reported_once_before_the_first_record(
     capsys: pytest.CaptureFixture[str],
 ) -> None:
     check = ProduceCheck("orders", TopicSchemas(subjects), lines)
-    records = InputRecords(lines, Mock(side_effect=[data, b""]), _check=check)
+    records = InputRecords(lines, Mock(side_effect=[data, b""]), check=check)
     first, *later = [capsys.readouterr().err async for record in records if record]
     assert option in first if option else not first
     assert not any(later)

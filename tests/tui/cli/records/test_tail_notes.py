@@ -77,7 +77,7 @@ def test_tail_summary_does_not_repeat_an_earlier_notice(
             log.batches.pop()
             await asyncio.sleep(5)
             engine.state.note("Not printed yet.")
-        _print_summary(engine.state.view(), StopReason.INTERRUPT, as_json=False, printed=progress._printed)
+        _print_summary(engine.state.view(), StopReason.INTERRUPT, as_json=False, printed=progress.printed)
 
     run_virtual(run(), monkeypatch)
     errors = capsys.readouterr().err

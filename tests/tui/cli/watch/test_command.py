@@ -84,7 +84,7 @@ def test_watch_monitors_the_configured_clusters_unless_others_are_given_as_optio
 
 def test_commands_in_alerts_keep_zookeeper(chosen: Choose) -> None:
     (target,) = chosen("watch", "-b", "127.0.0.1:5", "-z", "127.0.0.1:6/kafka")
-    given = parse(["status", *target._options]).params
+    given = parse(["status", *target.options]).params
     assert (given["bootstrap_server"], given["zookeeper"]) == ("127.0.0.1:5", "127.0.0.1:6/kafka")
 
 
