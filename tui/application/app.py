@@ -61,9 +61,9 @@ from ktui._tui.views.messages import (
     OffersChanged,
     OthersInSight,
     Say,
+    SubjectChanged,
     TaskFailed,
     TopicGone,
-    _SubjectChanged,
 )
 from ktui._tui.views.pages import Pages
 from ktui._tui.views.pin_changed import PinChanged
@@ -151,8 +151,8 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
         self._filtered_view = self.pages.view
         """The view that the filter bar applies to. The bar's messages can arrive after another view is shown."""
         self.filter_bar = FilterBar(
-            accepts=lambda text: self._filtered_view._check_filter(text),
-            complete=lambda text: self._filtered_view._filter_completions(text),
+            accepts=lambda text: self._filtered_view.check_filter(text),
+            complete=lambda text: self._filtered_view.filter_completions(text),
         )
         self.command_bar = CommandBar(self._complete)
         self._screen_menu = LinesPanel(id="screen-menu")
@@ -249,7 +249,7 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
 
     async def _apply_masks(self) -> None:
         """Replace the views, whose decoders have the masks from before the cluster was identified."""
-        outdated, self.state.tail = self.pages._forget_record_views(), None
+        outdated, self.state.tail = self.pages.forget_record_views(), None
         if self.pages.view in outdated:
             await self.show_place(self.page_stack.here)
         await self.pages.remove_children(outdated)
@@ -259,7 +259,7 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
 
         Such a state arrives just ahead of each second's rates, so every row would be built twice.
         """
-        if self.pages.view._SHOWS_PROBES or self.state.player is not None:
+        if self.pages.view.SHOWS_PROBES or self.state.player is not None:
             return False
         rest = replace(before, snapshot=now.snapshot, latency=now.latency)
         return now.is_same(rest) and now.latency.is_like(before.latency)
@@ -286,7 +286,7 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
 
             self._demo_hint.show(demo_hint(self.state, self.page_stack))
         if self._tab is not None:
-            self._tab.follow(context, self.pages.view._linked_location(self.page_stack.here))
+            self._tab.follow(context, self.pages.view.linked_location(self.page_stack.here))
         if with_tabs:
             offered = available_commands(self, [BY_NAME[screen.name] for screen in NUMBERED])
             self.tab_bar.update_tabs(self.state, offered, self.page_stack.places)
@@ -309,7 +309,7 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
             room = max(len(" …"), self.size.width - len("tab "))
             self.key_bar.show((("tab", shorten(words, room, placeholder=" …", break_on_hyphens=False)),))
         else:
-            self.key_bar.show(self.pages.view._filter_hints())
+            self.key_bar.show(self.pages.view.filter_hints())
 
     def show_keys(self) -> None:
         """Update the key bar with the keys that currently apply."""
@@ -323,7 +323,7 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
         keymap, offered = self.state.settings.keymap, self.dispatch.offered()
         if self.state.snapshot.is_metadata_frozen:  # An election needs the controller, so do not suggest one.
             offered = frozenset(name for name in offered if not BY_NAME[name].needs_leaders)
-        offered -= self.pages.view._premature_commands()
+        offered -= self.pages.view.premature_commands()
         self.key_bar.show(
             keys.key_bar_entries(
                 offered,
@@ -331,7 +331,7 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
                 self.size.width,
                 has_way_back=can_go_back,
                 first=first,
-                labels=self.pages.view._key_labels(),
+                labels=self.pages.view.shown_keys(),
                 is_locked=self.state.settings.lock.is_locked,
             )
         )
@@ -393,11 +393,11 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
         self.call_after_refresh(self._fit_subject_line)
 
     def _fit_subject_line(self) -> None:
-        self._subject_line.follow(self.pages.view._spelled_out_subject(), may_shrink=True)
+        self._subject_line.follow(self.pages.view.spelled_out_subject(), may_shrink=True)
 
-    @on(_SubjectChanged)
+    @on(SubjectChanged)
     def _show_subject(self) -> None:
-        self._subject_line.follow(self.pages.view._spelled_out_subject())
+        self._subject_line.follow(self.pages.view.spelled_out_subject())
 
     # Navigation
 
@@ -590,7 +590,7 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
     def _complete(self, text: str) -> list[str]:
         """Return the completions for text typed in the command bar."""
         if text.startswith("sort "):
-            lines = (f"sort {argument}" for argument in self.pages.view._sort_arguments())
+            lines = (f"sort {argument}" for argument in self.pages.view.sort_arguments())
             return [candidate for candidate in lines if candidate.startswith(text)]
         return completions(
             text,
@@ -638,7 +638,7 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
             if event.kept:
                 self._filtered_view.submit_filter(event.bar.text)
             else:
-                self._filtered_view._cancel_filter()
+                self._filtered_view.cancel_filter()
         self.show_keys()
 
     # Notifications

@@ -123,7 +123,7 @@ def _forbidden_reason(shown: ConsoleContext, command: Command) -> str | None:
 
 def _applies(shown: ConsoleContext, command: Command, offers: frozenset[str]) -> bool:
     """Return whether the command applies to the current view and selection."""
-    if command.name in PICKABLE and command.name in shown.pages.view._commands_with_choice():
+    if command.name in PICKABLE and command.name in shown.pages.view.commands_with_choice():
         return True
     return not (
         (command.is_local and command.name not in offers)

@@ -179,7 +179,7 @@ class CommandDispatcher:
         command = BY_NAME[name]
         if command.opens_dialog:
             self._open_change_dialog(command)
-        elif name in self._host.pages.view._commands_with_choice():
+        elif name in self._host.pages.view.commands_with_choice():
             self._host.start_dialog_worker(self._pick_and_go(name), name)
         elif (place := target_location(self._host, command) or self._screen_location(name)) is not None:
             await (self._restart_at if command.starts_over else self.go)(place)
@@ -209,7 +209,7 @@ class CommandDispatcher:
 
     async def _show_history(self) -> None:
         view = self._host.pages.view
-        if (place := view.history_location()) is not None and not view._show_in_place(place):
+        if (place := view.history_location()) is not None and not view.show_in_place(place):
             await self.go(place)
 
     def _screen_location(self, name: str) -> Location | None:
@@ -397,7 +397,7 @@ class CommandDispatcher:
             view.run_table_command("unmark")
 
     async def _go_back(self) -> None:
-        self._host.pages.view._close()
+        self._host.pages.view.close()
         await self._show(self._host.page_stack.back())
 
     async def _show_last_screen(self) -> None:
@@ -501,14 +501,14 @@ class CommandDispatcher:
     def _copy_selection(self) -> None:
         """Copy the view's selected text to the clipboard and confirm it."""
         view, state = self._host.pages.view, self._host.state
-        text, name = view.clipboard_text(), view._clipboard_name()
+        text, name = view.clipboard_text(), view.clipboard_name()
         previous, at = self._copied_row
         self._copied_row = name, state.monotonic()
         if name is not None and name == previous and state.monotonic() - at < _COPY_AGAIN_S:
             text, name, self._copied_row = name, None, (None, 0.0)
         if text:
             self._host.copy_to_clipboard(text)
-            hint = f"  (press {state.key('copy')} again for only the {view._clipboard_name_label})"
+            hint = f"  (press {state.key('copy')} again for only the {view.clipboard_name_label})"
             self._host.remark(copy_confirmation(text) + (hint if name and name != text else ""))
 
     def _snooze_problem(self, duration: str = "") -> None:

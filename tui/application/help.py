@@ -22,7 +22,7 @@ def open_help(app: App[Any], dispatch: CommandDispatcher, view: View, screen: st
     state, offered, keymap = view.state, dispatch.offered(), dispatch.keymap
     unlock = {"lock": "unlock"} if state.settings.lock.is_locked else {}
     actions = screen_actions(view.ABOUT, {**view.priority_keys(), **unlock}, offered, keymap)
-    labels = view._key_labels()
+    labels = view.shown_keys()
     actions = [each._replace(label=labels.get(each.command.name, each.label)) for each in actions]
     others = other_actions(actions, offered, keymap)
     # These are made now, so that a change is refused if the selection moves while the page covers it.

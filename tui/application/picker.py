@@ -32,7 +32,7 @@ _MIN_ROWS: Final = 3
 
 async def pick_location(view: View, command: str) -> Location | None:
     """Return where the command leads from the selected row, asking only if there is a choice."""
-    subject = view._filtered_subject()
+    subject = view.filtered_subject()
     kind = Kind.TOPIC if subject.nearest(Kind.GROUP) is None else Kind.PARTITION
     choices = await InputPriority(view).run(find_choices(command, subject, view.cluster_state))
     if not choices:

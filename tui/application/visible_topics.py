@@ -23,7 +23,7 @@ class VisibleTopics:
         if topics != self._topics:
             self._topics = topics
             self._state.feed.look_at(topics)
-        drawn = () if self._state.is_paused else view._sparkline_topics()
+        drawn = () if self._state.is_paused else view.sparkline_topics()
         self._state.past_traffic.set_visible_topics(drawn, self._state.clock_ms())
         groups = NO_INTEREST if self._state.is_paused else view.wanted_groups()
         if groups != self._groups:

@@ -52,5 +52,5 @@ class TopicGone(Message):
         self.name = name
 
 
-class _SubjectChanged(Message):
+class SubjectChanged(Message):
     """A notification that another object is selected."""

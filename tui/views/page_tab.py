@@ -61,6 +61,6 @@ class PageTabView(View):
         place = Location(tab.screen, page.subject, tab.aspect, origin=origin)
         self.post_message(Navigate(origin if tab == page.tab_at(origin) else place))
 
-    def _show_in_place(self, place: Location) -> bool:
+    def show_in_place(self, place: Location) -> bool:
         """Leave every switch to the navigation history, so that going back finds the tab that the user left."""
         return False

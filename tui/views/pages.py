@@ -44,7 +44,7 @@ class Pages(Vertical):
         self._views[location.screen, is_choice] = view
         return view
 
-    def _forget_record_views(self) -> list[View]:
+    def forget_record_views(self) -> list[View]:
         """Drop the views that may show records from the cache, and return them."""
         return [self._views.pop(key) for key in list(self._views) if key[0] != "overview"]
 

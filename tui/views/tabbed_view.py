@@ -120,7 +120,7 @@ class TabbedView(TableScreen):
     def _is_showing(self, place: Location | None) -> bool:
         return self._tab_at(place) == self.tab
 
-    def _show_in_place(self, place: Location) -> bool:
+    def show_in_place(self, place: Location) -> bool:
         if (tab := self._tab_at(place)) is not None:
             self.go_to_tab(tab)
         return tab is not None

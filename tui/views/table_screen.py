@@ -123,7 +123,7 @@ class TableScreen(View):
             for row in rows
         )
 
-    def _clipboard_name(self) -> str | None:
+    def clipboard_name(self) -> str | None:
         table = self.active_table
         match None if self.effective_marks else table.cursor_key:
             case str(name) if name in plain(table.model.row(table.cursor_index).cells[0]):
@@ -227,11 +227,11 @@ class TableScreen(View):
             self._parsed = Query(self._active_filter)
         return self._parsed
 
-    def _filter_hints(self) -> tuple[KeyEntry, ...]:
+    def filter_hints(self) -> tuple[KeyEntry, ...]:
         has_qualifiers = self._row_kind is not None and self.FILTER_HINTS is FILTER_KEY_HINTS
         return QUALIFIER_HINTS if has_qualifiers else self.FILTER_HINTS
 
-    def _filter_completions(self, text: str) -> Sequence[tuple[str, str]]:
+    def filter_completions(self, text: str) -> Sequence[tuple[str, str]]:
         return () if self._row_kind is None else state_completions(text, self._row_kind)
 
     def _matcher(self) -> Matcher:
@@ -343,7 +343,7 @@ class TableScreen(View):
         """Return the columns that the table can be sorted by, including those that do not fit on the screen."""
         return [column for column in self.active_table.columns if column.is_sortable]
 
-    def _sort_arguments(self) -> Sequence[str]:
+    def sort_arguments(self) -> Sequence[str]:
         return [*(column.name for column in self.sortable_columns()), _CLEAR_SORT]
 
     def starts_descending(self, column: ColumnSpec) -> bool:

@@ -37,9 +37,9 @@ class ScreenTabs(TabBar):
 
 
 def build_tabs(
-    offered: Collection[str], keymap: Mapping[str, str], news: Mapping[str, TextRun]
+    offered: Collection[str], keymap: Mapping[str, str], badges: Mapping[str, TextRun]
 ) -> tuple[Tab, ...]:
-    """Return a tab for each numbered screen in `offered`, with its key and its badge from `news`.
+    """Return a tab for each numbered screen in `offered`, with its key and its badge from `badges`.
 
     Not every screen is always offered. For example, a replay has no records.
     """
@@ -49,7 +49,7 @@ def build_tabs(
             key_text(BY_NAME[screen.name], keymap),
             screen.label,
             screen.tab[-1],
-            news.get(screen.name),
+            badges.get(screen.name),
         )
         for screen in NUMBERED
         if screen.name in offered

@@ -33,7 +33,7 @@ from ktui._tui.views import object_keys
 from ktui._tui.views.choices import commands_with_choice
 from ktui._tui.views.help_page import HelpPage
 from ktui._tui.views.keys import FILTER_KEY_HINTS, NO_PRIORITY_KEYS, KeyEntry
-from ktui._tui.views.messages import Navigate, OffersChanged, TaskFailed, _SubjectChanged
+from ktui._tui.views.messages import Navigate, OffersChanged, SubjectChanged, TaskFailed
 from ktui._widgets.bars.status_line import StatusLine
 from ktui._widgets.lines.lines_panel import LinesPanel
 from ktui._widgets.lines.segments import StatusSegment
@@ -68,7 +68,7 @@ class View(Vertical):
     """The maximum number of read failures listed below the content."""
     LISTS_UNSUPPORTED: ClassVar[bool] = False
     """Whether the view names the cluster data that the server does not offer. That never changes, so one view does."""
-    _SHOWS_PROBES: ClassVar[bool] = False
+    SHOWS_PROBES: ClassVar[bool] = False
     """Whether the view shows response times or the quorum's offsets, which change with every poll of the nodes."""
 
     def __init__(self, state: ConsoleState) -> None:
@@ -105,7 +105,7 @@ class View(Vertical):
     def start_over(self) -> None:
         """Reset whatever could mislead a user who opens the screen by its own key, instead of going back to it."""
 
-    def _close(self) -> None:
+    def close(self) -> None:
         """Note that the user is going back from this view, rather than switching to another screen."""
 
     def hide(self) -> None:
@@ -125,13 +125,13 @@ class View(Vertical):
         self.show_faults()
         snapshot = self.state.snapshot
         can_elect = snapshot.authentication_fault is None and not snapshot.is_metadata_frozen
-        offers = self.all_commands(), self.priority_keys(), self._key_labels(), can_elect, self._awaits_broker
+        offers = self.all_commands(), self.priority_keys(), self.shown_keys(), can_elect, self._awaits_broker
         if offers != self._last_commands:
             self._last_commands = offers
             self.post_message(OffersChanged())
         if (objects := self._current_subject().chain) != self._last_objects:
             self._last_objects = objects
-            self.post_message(_SubjectChanged())
+            self.post_message(SubjectChanged())
 
     @property
     def _awaits_broker(self) -> bool:
@@ -191,11 +191,11 @@ class View(Vertical):
         """Return what the selected row, or else the screen, stands for. The keys of its type follow from this."""
         return NO_SUBJECT
 
-    def _spelled_out_subject(self) -> Subject:
+    def spelled_out_subject(self) -> Subject:
         """Return the subject whose full name the line above the key bar shows."""
         return self._current_subject()
 
-    def _filtered_subject(self) -> Subject:
+    def filtered_subject(self) -> Subject:
         """Return the subject with only those related objects that pass the filter."""
         return self._current_subject()
 
@@ -203,12 +203,12 @@ class View(Vertical):
         screen = "" if self._location is None else self._location.screen
         return object_keys.key_targets(screen, subject or self._current_subject())
 
-    def _key_labels(self) -> Mapping[str, str]:
+    def shown_keys(self) -> Mapping[str, str]:
         """Return the labels that name a command's target, where that is not the selected row."""
         subject = self._current_subject()
         return object_keys.key_labels(subject, self._key_targets(subject))
 
-    def _commands_with_choice(self) -> frozenset[str]:
+    def commands_with_choice(self) -> frozenset[str]:
         """Return the commands that apply to one of the row's topics, which the user may have to pick."""
         subject = self._current_subject()
         return commands_with_choice(subject, self._key_targets(subject))
@@ -223,7 +223,7 @@ class View(Vertical):
     def _is_showing(self, place: Location | None) -> bool:
         return place == self._location
 
-    def _show_in_place(self, place: Location) -> bool:
+    def show_in_place(self, place: Location) -> bool:
         """Switch to a location that is a tab of this view, and return whether it is one."""
         return False
 
@@ -240,7 +240,7 @@ class View(Vertical):
         """Return the columns that `:sort` accepts."""
         return ()
 
-    def _sort_arguments(self) -> Sequence[str]:
+    def sort_arguments(self) -> Sequence[str]:
         """Return the completions of `:sort`."""
         return ()
 
@@ -256,7 +256,7 @@ class View(Vertical):
         """Explain why a command does not apply right now, or return None for the general message."""
         return object_keys.why_unavailable(command, self.state, self.current_topic())
 
-    def _premature_commands(self) -> frozenset[str]:
+    def premature_commands(self) -> frozenset[str]:
         """Return the commands that the key bar should not suggest until a broker is back."""
         return object_keys.AFTER_RECOVERY if self._awaits_broker else frozenset()
 
@@ -282,14 +282,14 @@ class View(Vertical):
 
     def run_command(self, name: str) -> None:
         """Run one of the commands that this view offers."""
-        if (place := self.location_for_command(name)) is not None and not self._show_in_place(place):
+        if (place := self.location_for_command(name)) is not None and not self.show_in_place(place):
             self.post_message(Navigate(place))
 
     def visible_topics(self) -> Collection[str]:
         """Return the names of the topics that are currently visible in this view."""
         return ()
 
-    def _sparkline_topics(self) -> Collection[str]:
+    def sparkline_topics(self) -> Collection[str]:
         """Return the topics whose sparklines are visible, from top to bottom."""
         return ()
 
@@ -345,10 +345,10 @@ class View(Vertical):
         return None
 
     @property
-    def _clipboard_name_label(self) -> str:
+    def clipboard_name_label(self) -> str:
         return "name"
 
-    def _clipboard_name(self) -> str | None:
+    def clipboard_name(self) -> str | None:
         """Return the name of the topic, partition or group in the selected row, or None if there is none."""
         return None
 
@@ -361,14 +361,14 @@ class View(Vertical):
     def set_filter(self, text: str) -> None:
         """Apply a filter, so that only matching rows are shown."""
 
-    def _filter_completions(self, text: str) -> Sequence[tuple[str, str]]:
+    def filter_completions(self, text: str) -> Sequence[tuple[str, str]]:
         """Return the words that can end a partly typed filter, each with the completed filter."""
         return ()
 
-    def _filter_hints(self) -> tuple[KeyEntry, ...]:
+    def filter_hints(self) -> tuple[KeyEntry, ...]:
         return self.FILTER_HINTS
 
-    def _linked_location(self, place: Location) -> Location:
+    def linked_location(self, place: Location) -> Location:
         """Return where a link to this view should lead, given the location at which it was opened."""
         return place
 
@@ -380,11 +380,11 @@ class View(Vertical):
         """Apply the text of the filter bar, which is empty if the user cancelled it."""
         self.set_filter(text)
 
-    def _check_filter(self, text: str) -> bool:
+    def check_filter(self, text: str) -> bool:
         """Return whether the filter bar may close with this text. Otherwise the view shows what is wrong."""
         return True
 
-    def _cancel_filter(self) -> None:
+    def cancel_filter(self) -> None:
         self.submit_filter("")
 
     def retain_filter(self, text: str) -> None:

@@ -13,9 +13,9 @@ _MAX_ROWS: Final = 1_000
 class ReusableRows:
     """A mixin for a row model whose rows depend only on a common context and on one item each."""
 
-    _context: object
+    context: object
 
-    def _item_at(self, index: int) -> Hashable:
+    def item_at(self, index: int) -> Hashable:
         raise NotImplementedError
 
 
@@ -29,10 +29,10 @@ class RowStore:
     def row(self, model: RowModel, index: int) -> Row:
         if not isinstance(model, ReusableRows):
             return model.row(index)
-        is_same = model._context is self._context or model._context == self._context
+        is_same = model.context is self._context or model.context == self._context
         if not is_same or len(self._rows) >= _MAX_ROWS:
             self._rows.clear()
-        self._context, item = model._context, model._item_at(index)
+        self._context, item = model.context, model.item_at(index)
         if item not in self._rows:
             self._rows[item] = model.row(index)
         return self._rows[item]

@@ -94,7 +94,7 @@ def test_sorting_topics_by_rate_puts_unknown_rates_last() -> None:
 def test_broker_rows_sort_by_rate_and_show_broker_metrics() -> None:
     counters = {1: BrokerRates(0.0, 2_048.0, 4_096.0, {}, {}, 0.97)}
     renderer = RateRenderer(busy(exact=counters), 8)
-    rows = brokers.rows(small(), UTC, NOW, ("rate", False), look=renderer)
+    rows = brokers.rows(small(), UTC, NOW, ("rate", False), renderer=renderer)
     assert [row.key for row in rows] == [1, 2, 3]
     columns = brokers.columns(8, has_counters=True)
     shown = dict(zip([spec.key for spec in columns], map(plain, rows[0].cells), strict=True))

@@ -125,7 +125,7 @@ async def test_each_object_offers_the_keys_of_its_type_and_shows_its_full_name(n
                 selection = ui.app.dispatch._current_selection(BY_NAME[command])
                 own = {Kind.TOPIC: selection.topics, Kind.PARTITION: selection.partitions}
                 is_row = ref.name in own.get(ref.kind, [str(selection.values.get(ref.kind))])
-                assert is_row or command in view._key_labels(), (name, command, selection)
+                assert is_row or command in view.shown_keys(), (name, command, selection)
             checked.add(name)
     assert checked >= ROW_TYPES.keys()
 

@@ -23,7 +23,7 @@ async def test_the_map_reassigns_the_selected_topic(monkeypatch, tmp_path):
 
 async def test_the_key_bar_names_a_target_that_is_not_the_row(monkeypatch, tmp_path):
     async with filled_console(monkeypatch, tmp_path) as ui:
-        await ui.until(lambda: ui.app.pages.view._key_labels().get("elect") == "elect all")
+        await ui.until(lambda: ui.app.pages.view.shown_keys().get("elect") == "elect all")
         await ui.app.dispatch.go(Location("topic", "orders", "groups"))
         await ui.until(lambda: "^d delete topic" in ui.keys)
         assert (target(ui, "delete").topics, target(ui, "delete").resource) == (("orders",), None)

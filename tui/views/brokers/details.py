@@ -150,7 +150,7 @@ def _heading_runs(broker: Broker, state: ConsoleState) -> Iterator[TextRun]:
     if health.condition is NodeCondition.NO_LISTENER:
         yield TextRun(" lacks ktui's listener", symbol.tone)
     elif broker.state is not BrokerState.UP:
-        outage = describe_broker_outage(broker, state.times, state.now(), _faults=state.snapshot.faults)
+        outage = describe_broker_outage(broker, state.times, state.now(), faults=state.snapshot.faults)
         yield TextRun(f" {outage}", symbol.tone)
     elif not health.is_up:
         yield TextRun(f" {broker_label(broker, health, state.now()).text}", symbol.tone)

@@ -150,7 +150,7 @@ def rows(
     now: float,
     sort: tuple[str, bool] = ("id", False),
     *,
-    look: RateRenderer = NO_RATES,
+    renderer: RateRenderer = NO_RATES,
     order: Sequence[int] | None = None,
     problems: Sequence[Problem] = (),
 ) -> list[Row]:
@@ -160,17 +160,21 @@ def rows(
     """
     leaders = _LeaderTotals.from_snapshot(snapshot)
     by_id = {broker.id: broker for broker in snapshot.brokers}
-    ids = sorted_ids(snapshot, sort, look) if order is None else order
-    return [_broker_row(snapshot, by_id[broker_id], times, now, leaders, look, problems) for broker_id in ids]
+    ids = sorted_ids(snapshot, sort, renderer) if order is None else order
+    return [
+        _broker_row(snapshot, by_id[broker_id], times, now, leaders, renderer, problems) for broker_id in ids
+    ]
 
 
-def sorted_ids(snapshot: ClusterSnapshot, sort: tuple[str, bool], look: RateRenderer = NO_RATES) -> list[int]:
+def sorted_ids(
+    snapshot: ClusterSnapshot, sort: tuple[str, bool], renderer: RateRenderer = NO_RATES
+) -> list[int]:
     """Return the broker IDs sorted by a column: ascending for the ID and descending for others, unless reversed."""
     column, is_reversed = sort
 
     def sort_key(broker: Broker) -> tuple[float, int]:
         if column == rates.RATE:
-            return rates.rate_sort_key(look.rates, broker.id), broker.id
+            return rates.rate_sort_key(renderer.rates, broker.id), broker.id
         value = _sort_value(snapshot, broker, column)
         return -value if column in GREATEST_FIRST else value, broker.id
 
@@ -285,11 +289,11 @@ def _state_cell(
 
 
 def describe_broker_outage(
-    broker: Broker, times: TimeFormatter, now: float, *, _faults: Sequence[ReadFailure] = ()
+    broker: Broker, times: TimeFormatter, now: float, *, faults: Sequence[ReadFailure] = ()
 ) -> str:
     """Describe a broker that is not up, such as `down since 18:39:44`."""
     state, since = BROKER_STATE_LABELS[broker.state], broker.outage_since or broker.since
-    is_hung = broker.state is BrokerState.MISSING and broker.id in hung_brokers(_faults)
+    is_hung = broker.state is BrokerState.MISSING and broker.id in hung_brokers(faults)
     if since is None:
         return f"is {state}{' and may be hung' if is_hung else ''}"
     when = times.clock(since) if now - since < _DAY_S else times.short(since, now)
@@ -389,7 +393,7 @@ def title(snapshot: ClusterSnapshot, problems: Sequence[Problem] = ()) -> Line:
     return line(TextRun("Brokers", Tone.TITLE), TextRun(f"  {', '.join(parts)}", tone))
 
 
-def controllers_line(snapshot: ClusterSnapshot, *, _since: str = "") -> Line:
+def controllers_line(snapshot: ClusterSnapshot, *, since: str = "") -> Line:
     """Return a line that shows the quorum leader and whether each other voter has caught up.
 
     The line is empty if there is no quorum.
@@ -402,7 +406,7 @@ def controllers_line(snapshot: ClusterSnapshot, *, _since: str = "") -> Line:
         if voter.id == quorum.leader_id:
             runs.append(
                 TextRun(
-                    f"  {voter.id} {CONTROLLER_SYMBOL} leader{_since} (epoch {quorum.leader_epoch})",
+                    f"  {voter.id} {CONTROLLER_SYMBOL} leader{since} (epoch {quorum.leader_epoch})",
                     Tone.ACCENT,
                 )
             )

@@ -101,7 +101,7 @@ class BrokersView(DetailedTableView):
     SORTS = brokers.SORTS
     GREATEST_FIRST = brokers.GREATEST_FIRST
     HAS_FILTER = False
-    _SHOWS_PROBES = True
+    SHOWS_PROBES = True
     CAN_MARK = True
     _ROWS = Kind.BROKER
 
@@ -238,10 +238,10 @@ class BrokersView(DetailedTableView):
         return self._map.cursor_text or super().clipboard_text()
 
     @property
-    def _clipboard_name_label(self) -> str:
+    def clipboard_name_label(self) -> str:
         return "name" if self._map.is_active else "address"
 
-    def _clipboard_name(self) -> str | None:
+    def clipboard_name(self) -> str | None:
         """Return the map's topic while the map is active, and otherwise the broker's address."""
         if self._map.is_active:
             return self.current_topic()
@@ -269,7 +269,7 @@ class BrokersView(DetailedTableView):
             state.times,
             state.now(),
             self.sort,
-            look=renderer,
+            renderer=renderer,
             order=order,
             problems=state.problems.problems,
         )
@@ -348,7 +348,7 @@ class BrokersView(DetailedTableView):
         """Refresh the status of a balance, the notes on leaders and controllers, and the table."""
         self._balance.update_status()
         since = controller_since(self.state.snapshot, self.state.times, self.state.now())
-        lines = self._election_advice(), brokers.controllers_line(self.state.snapshot, _since=since)
+        lines = self._election_advice(), brokers.controllers_line(self.state.snapshot, since=since)
         self._controllers.display = any(lines)
         self._controllers.show([line for line in lines if line])
         super().update_view()

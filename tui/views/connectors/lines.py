@@ -48,12 +48,12 @@ def topics_text(connector: Connector) -> str:
     return safe(", ".join(connector.topics)) or "-"
 
 
-def detail_lines(connector: Connector, moment: Callable[[float], str]) -> Iterator[Line]:
-    """Yield a connector's failure causes, then its state, topics, group and tasks. `moment` formats timestamps."""
+def detail_lines(connector: Connector, format_time: Callable[[float], str]) -> Iterator[Line]:
+    """Yield a connector's failure causes, then its state, topics, group and tasks. `format_time` formats timestamps."""
 
     def since_suffix(at: float | None) -> TextRun:
         """Return `since TIME` as muted text, or empty text if the time is unknown."""
-        return TextRun("" if at is None else f"   since {moment(at)}", Tone.MUTED)
+        return TextRun("" if at is None else f"   since {format_time(at)}", Tone.MUTED)
 
     for instances, trace in connector_failures(connector):
         yield (TextRun(f"{instances} failed: ", Tone.BAD), TextRun(safe(summarize_trace(trace) or NO_CAUSE)))

@@ -59,11 +59,11 @@ async def read_pair(brokers: TopicAccess, topic: str, letter_id: RecordId) -> De
     block = await (await TopicLog.open(brokers, topic)).read_block(partition, range(offset, offset + 1))
     if not block.records:
         return None
-    letter = parse_dead_letter(block.records[0])
+    dead_letter = parse_dead_letter(block.records[0])
     try:
-        return DeadLetterPair(letter, await OriginalFetcher(brokers).fetch(letter))
+        return DeadLetterPair(dead_letter, await OriginalFetcher(brokers).fetch(dead_letter))
     except AdapterError as error:
-        return DeadLetterPair(letter, f"the original record could not be read ({error})")
+        return DeadLetterPair(dead_letter, f"the original record could not be read ({error})")
 
 
 @frozen
@@ -93,22 +93,30 @@ def pair_lines(
 
     The record values get the height that the failure and the headings leave, and the trace gets any remainder.
     """
-    letter, original = pair
-    failure = list(_failure_lines(letter, width, is_tall=height >= _MIN_FULL_LAYOUT_HEIGHT))
+    dead_letter, original = pair
+    failure = list(_failure_lines(dead_letter, width, is_tall=height >= _MIN_FULL_LAYOUT_HEIGHT))
     half = (width - _GAP) // 2
-    record_height, origin = height - len(failure) - 1, letter.cause.topic
-    left = [heading((TextRun("Dead letter", Tone.TITLE), _muted(f"  {letter.id[0]}:{letter.id[1]}")), half)]
-    right = [heading((TextRun("Original", Tone.TITLE), _muted(f"  {format_origin(letter.origin)}")), half)]
-    if letter.is_partial:
+    record_height, origin = height - len(failure) - 1, dead_letter.cause.topic
+    left = [
+        heading(
+            (TextRun("Dead letter", Tone.TITLE), _muted(f"  {dead_letter.id[0]}:{dead_letter.id[1]}")), half
+        )
+    ]
+    right = [
+        heading((TextRun("Original", Tone.TITLE), _muted(f"  {format_origin(dead_letter.origin)}")), half)
+    ]
+    if dead_letter.is_partial:
         left += wrap_line(
             (_muted("The key or value is missing, so the original record is sent instead."),), half
         )
     else:
-        left += _record_lines(letter.record, origin, texts, times, half, record_height)
+        left += _record_lines(dead_letter.record, origin, texts, times, half, record_height)
     if isinstance(original, str):
         right += wrap_line((TextRun(f"{safe(original[:1].upper() + original[1:])}.", Tone.WARN),), half)
     else:
-        if not letter.is_partial and (parts := _visible_differences(letter, original, texts.decoder)):
+        if not dead_letter.is_partial and (
+            parts := _visible_differences(dead_letter, original, texts.decoder)
+        ):
             right.append((TextRun(f"▲ Differences: {', '.join(parts)}", Tone.WARN),))
         right += _record_lines(original, origin, texts, times, half, record_height + 1 - len(right))
     pairs = zip_longest(left, right, fillvalue=())
@@ -119,21 +127,21 @@ def pair_lines(
             for left_line, right_line in pairs
         ),
     ]
-    return (*lines, *_stack_trace_lines(letter, width, height - len(lines)))
+    return (*lines, *_stack_trace_lines(dead_letter, width, height - len(lines)))
 
 
-def _visible_differences(letter: DeadLetter, original: Record, decoder: Decoder) -> list[str]:
+def _visible_differences(dead_letter: DeadLetter, original: Record, decoder: Decoder) -> list[str]:
     """Return the parts that differ, except those that are masked for a web visitor."""
-    record = letter.record
+    record = dead_letter.record
     withheld = {
         str(part) for part in RecordPart if is_withheld(decoder.masks, record.topic, part, record.headers)
     }
-    return [part for part in differing_parts(letter, original) if part not in withheld]
+    return [part for part in differing_parts(dead_letter, original) if part not in withheld]
 
 
-def _stack_trace_lines(letter: DeadLetter, width: int, height: int) -> Sequence[Line]:
+def _stack_trace_lines(dead_letter: DeadLetter, width: int, height: int) -> Sequence[Line]:
     """Return the start of a dead letter's stack trace, or no lines if it has none or `height` is too small."""
-    trace = (letter.trace or "").splitlines()
+    trace = (dead_letter.trace or "").splitlines()
     if not trace or height < _MIN_TRACE_HEIGHT:
         return ()
     title = heading((TextRun("Stack trace", Tone.TITLE), _muted(f"  {counted(len(trace), 'line')}")), width)
@@ -144,26 +152,26 @@ def _stack_trace_lines(letter: DeadLetter, width: int, height: int) -> Sequence[
     )
 
 
-def _failure_lines(letter: DeadLetter, width: int, *, is_tall: bool) -> Iterator[Line]:
+def _failure_lines(dead_letter: DeadLetter, width: int, *, is_tall: bool) -> Iterator[Line]:
     """Yield a dead letter's exception and root cause, plus its writer and consumer group if `is_tall` is set."""
-    if letter.convention is None:
+    if dead_letter.convention is None:
         yield (_muted("No header identifies the cause or the source topic."),)
         return
-    exception = letter.cause.exception or ""
+    exception = dead_letter.cause.exception or ""
     name = exception if is_tall else exception.rpartition(".")[2]
-    message = " ".join((letter.message or "")[:_MAX_TEXT_LENGTH].split())
+    message = " ".join((dead_letter.message or "")[:_MAX_TEXT_LENGTH].split())
     summary = (TextRun(safe(name), Tone.BAD), TextRun(f"{': ' if name and message else ''}{safe(message)}"))
     yield from wrap_line(summary, width)[: 3 if is_tall else 2]
-    trace = (letter.trace or "").splitlines()
+    trace = (dead_letter.trace or "").splitlines()
     root_cause = next((line for line in reversed(trace) if line.startswith(_CAUSED_BY)), None)
     if root_cause is not None:
         yield (TextRun(cut(safe(root_cause[:_MAX_TEXT_LENGTH]), width)),)
-    if len(topics := letter.source_topics) > 1:
+    if len(topics := dead_letter.source_topics) > 1:
         names = safe(", ".join(topics)[:_MAX_TEXT_LENGTH])
         yield (TextRun(cut(f"▲ The headers name several source topics: {names}", width), Tone.WARN),)
     if is_tall:
-        failed = "" if letter.group is None else f" Failed in consumer group {safe(letter.group)}."
-        yield (_muted(cut(f"Written by {letter.writer}.{failed}", width)),)
+        failed = "" if dead_letter.group is None else f" Failed in consumer group {safe(dead_letter.group)}."
+        yield (_muted(cut(f"Written by {dead_letter.writer}.{failed}", width)),)
         yield ()
 
 

@@ -67,8 +67,8 @@ def _cause_cell(entry: CauseCount) -> Line:
     return TextRun(name), TextRun(f"  {message}", Tone.MUTED)
 
 
-def letter_row(
-    letter: DeadLetterSummary,
+def dead_letter_row(
+    summary: DeadLetterSummary,
     key: str,
     sent: Set[RecordId],
     times: TimeFormatter,
@@ -76,7 +76,7 @@ def letter_row(
     sent_to: Mapping[str | None, Set[RecordId]] | None = None,
 ) -> Row:
     """Return the row for a dead letter, keyed by its ID. `key` is the decoded record key."""
-    partition, offset, at = letter.id
+    partition, offset, at = summary.id
     cells = (
         TextRun(UNKNOWN)
         if valid_timestamp(at) is None
@@ -84,23 +84,23 @@ def letter_row(
         TextRun(str(partition)),
         TextRun(number(offset)),
         text_cell(key),
-        TextRun(format_origin(letter.origin)),
-        _state_cell(letter, sent, sent_to or {}),
+        TextRun(format_origin(summary.origin)),
+        _state_cell(summary, sent, sent_to or {}),
     )
-    return Row(letter.id, cells)
+    return Row(summary.id, cells)
 
 
 def _state_cell(
-    letter: DeadLetterSummary, sent: Set[RecordId], sent_to: Mapping[str | None, Set[RecordId]]
+    summary: DeadLetterSummary, sent: Set[RecordId], sent_to: Mapping[str | None, Set[RecordId]]
 ) -> TextRun:
     """Return a cell that shows whether a dead letter is pending, has been sent back or has failed again."""
-    if letter.id in sent:
-        topics = [topic for topic, letters in sent_to.items() if topic and letter.id in letters]
-        went_to_source = not topics or (letter.origin is not None and letter.origin.topic in topics)
+    if summary.id in sent:
+        topics = [topic for topic, record_ids in sent_to.items() if topic and summary.id in record_ids]
+        went_to_source = not topics or (summary.origin is not None and summary.origin.topic in topics)
         return TextRun("sent back" if went_to_source else f"sent to {safe(topics[-1])}", Tone.GOOD)
-    if letter.returns >= MAX_SEND_BACKS:
+    if summary.returns >= MAX_SEND_BACKS:
         return TextRun("failed 3 times", Tone.BAD)
-    return TextRun("failed again", Tone.WARN) if letter.returns else TextRun("pending")
+    return TextRun("failed again", Tone.WARN) if summary.returns else TextRun("pending")
 
 
 def format_origin(origin: SourceLocation | None) -> str:

@@ -87,7 +87,7 @@ class DeadLettersView(DetailedTableView):
         self._cause_reader: PeriodicReader[tuple[str, CauseReport | None]] = PeriodicReader(
             state, self, self._handle_result, self._count_causes, period_s=PERIOD_S, rests=_DURATION_FACTOR
         )
-        self._requested_letter: tuple[str, RecordId] | None = None
+        self._requested_record: tuple[str, RecordId] | None = None
         self._pair_reader: PeriodicReader[tuple[object, DeadLetterPair | None]] = PeriodicReader(
             state, self, self._handle_result, self._read_pair, period_s=PAIR_PERIOD_S
         )
@@ -144,7 +144,7 @@ class DeadLettersView(DetailedTableView):
 
     async def _read_pair(self, cluster: LiveCluster) -> tuple[object, DeadLetterPair | None]:
         """Fetch the requested dead letter and its original record, and return them with the key of the request."""
-        requested = self._requested_letter
+        requested = self._requested_record
         return requested, requested and await read_pair(cluster.operator.admin, *requested)
 
     def _handle_result(self) -> None:
@@ -170,11 +170,14 @@ class DeadLettersView(DetailedTableView):
         causes = () if self._loaded_causes is None else self._loaded_causes.causes
         return next((entry for entry in causes if entry.cause.id == cause_id), None)
 
-    def _selected_letter(self) -> DeadLetterSummary | None:
+    def _selected_dead_letter(self) -> DeadLetterSummary | None:
         """Return the dead letter under the cursor or, in the list of causes, the selected cause's newest one."""
         cause, key = self._selected_cause(), self.table.cursor_key
-        letters = () if cause is None else cause.newest
-        return next((letter for letter in letters if self._cause_id is None or letter.id == key), None)
+        dead_letters = () if cause is None else cause.newest
+        return next(
+            (dead_letter for dead_letter in dead_letters if self._cause_id is None or dead_letter.id == key),
+            None,
+        )
 
     # Rendering
 
@@ -193,14 +196,18 @@ class DeadLettersView(DetailedTableView):
                 yield
         elif causes is not None and cause is not None:
             decoder = self._create_decoder()
-            for letter in cause.newest:
+            for dead_letter in cause.newest:
                 key = (
                     ""
-                    if letter.key is None
-                    else decoder.decode(letter.key, cause.cause.topic, RecordPart.KEY, letter.origin_headers)
+                    if dead_letter.key is None
+                    else decoder.decode(
+                        dead_letter.key, cause.cause.topic, RecordPart.KEY, dead_letter.origin_headers
+                    )
                 )
                 if matches(key):
-                    table_rows.append(rows.letter_row(letter, key, causes.sent, times, now, causes.sent_to))
+                    table_rows.append(
+                        rows.dead_letter_row(dead_letter, key, causes.sent, times, now, causes.sent_to)
+                    )
                 yield
         return TupleModel(table_rows)
 
@@ -218,15 +225,15 @@ class DeadLettersView(DetailedTableView):
     def details(self) -> Steps[Sequence[Line]]:
         """Build the comparison of the selected dead letter with its original, fetching both if necessary."""
         yield from ()
-        letter = self._selected_letter()
-        if letter is None:
+        dead_letter = self._selected_dead_letter()
+        if dead_letter is None:
             return ()
-        if self._requested_letter != (self._topic, letter.id):
-            self._requested_letter, self._pair_reader.error = (self._topic, letter.id), None
+        if self._requested_record != (self._topic, dead_letter.id):
+            self._requested_record, self._pair_reader.error = (self._topic, dead_letter.id), None
             self._pair_reader.invalidate()
         self._pair_reader.refresh_if_due()
         loaded_key, pair = self._pair_reader.value or (None, None)
-        if loaded_key != self._requested_letter:
+        if loaded_key != self._requested_record:
             error = self._pair_reader.error
             return (
                 (
@@ -274,14 +281,16 @@ class DeadLettersView(DetailedTableView):
     def offered_commands(self) -> frozenset[str]:
         """Return the table commands, plus open and send back if a dead letter is selected."""
         offered = super().offered_commands()
-        return offered if self._selected_letter() is None else offered | {"open", "send-back"}
+        return offered if self._selected_dead_letter() is None else offered | {"open", "send-back"}
 
     def location_for_command(self, command: str) -> Location | None:
         """Return the location of the selected dead letter's record for `tail-here`, or None in any other case."""
-        letter = None if self._cause_id is None else self._selected_letter()
-        if letter is None or command != "tail-here":
+        dead_letter = None if self._cause_id is None else self._selected_dead_letter()
+        if dead_letter is None or command != "tail-here":
             return super().location_for_command(command)
-        return Location(ScreenName.TAIL, self._topic, f"partition={letter.id[0]}", start=f"+{letter.id[1]}")
+        return Location(
+            ScreenName.TAIL, self._topic, f"partition={dead_letter.id[0]}", start=f"+{dead_letter.id[1]}"
+        )
 
     def _row_subject(self, key: Hashable) -> Subject:
         subject = NO_SUBJECT.within(Kind.TOPIC, self._topic)
@@ -313,11 +322,11 @@ class DeadLettersView(DetailedTableView):
 
     def current_selection(self) -> Selection:
         """Return the selected cause or dead letter as the selection."""
-        cause, letter = self._selected_cause(), self._selected_letter()
-        if cause is None or letter is None:
+        cause, dead_letter = self._selected_cause(), self._selected_dead_letter()
+        if cause is None or dead_letter is None:
             return Selection()
         return Selection(
-            resource=self._dead_letters(cause, None if self._cause_id is None else letter.id[:2])
+            resource=self._dead_letters(cause, None if self._cause_id is None else dead_letter.id[:2])
         )
 
     @on(BigTable.Selected)

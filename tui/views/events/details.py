@@ -60,36 +60,46 @@ def _topic_labels(group: EventGroup, shown: Sequence[TimelineEntry]) -> Labels:
     return Labels(NameIndex([list({safe(entry.topic) for entry in (*shown, *others) if entry.topic})]))
 
 
-def entry_lines(entry: TimelineEntry, look: EventTimeFormat, width: int) -> Sequence[Line]:
+def entry_lines(entry: TimelineEntry, time_format: EventTimeFormat, width: int) -> Sequence[Line]:
     """Return the time and the full text of a single event, wrapped to `width`."""
-    header = heading((TextRun(format_entry_time(entry, look.times, look.now), Tone.MUTED),), width)
+    header = heading(
+        (TextRun(format_entry_time(entry, time_format.times, time_format.now), Tone.MUTED),), width
+    )
     text = TextRun(" ".join(split_event_text(entry)), _detail_tone(entry.kind))
     return (header, *((TextRun(_INDENT), *part) for part in wrap_line((text,), width - len(_INDENT) - 1)))
 
 
 def event_group_lines(
-    story: EventGroup, look: EventTimeFormat, width: int, height: int, listed: Sequence[int] | None = None
+    group: EventGroup,
+    time_format: EventTimeFormat,
+    width: int,
+    height: int,
+    listed: Sequence[int] | None = None,
 ) -> Sequence[Line]:
     """Return a heading and as many of a group's events as fit, or no lines if its row already shows everything.
 
     `listed` holds the indexes of the events that pass the filter.
     """
-    if not is_expandable(story):
+    if not is_expandable(group):
         return ()
-    summary = [part for part in (describe_consequences(story), describe_outcome(story, look.now)) if part]
+    summary = [
+        part for part in (describe_consequences(group), describe_outcome(group, time_format.now)) if part
+    ]
     rest = TextRun(f"  {', '.join(summary)}" if summary else "", Tone.MUTED)
-    header = heading((TextRun(event_group_title(story), event_group_tone(story)), rest), width)
+    header = heading((TextRun(event_group_title(group), event_group_tone(group)), rest), width)
     available = max(1, height - 1)
-    listed = listed or range(story.size)
+    listed = listed or range(group.size)
     shown = len(listed) if len(listed) <= available else available - 1
-    entries = [story.entry(index) for index in listed[:shown]]
+    entries = [group.entry(index) for index in listed[:shown]]
     cells = [(entry, *split_event_text(entry)) for entry in entries]
-    times = [f"{_INDENT}{format_entry_time(entry, look.times, look.now)}  " for entry in entries]
+    times = [
+        f"{_INDENT}{format_entry_time(entry, time_format.times, time_format.now)}  " for entry in entries
+    ]
     facts_width = max(
         (len(time) + 2 + text_width(cell[2]) for time, cell in zip(times, cells, strict=True)), default=0
     )
     room = max(width // 4, width - facts_width)
-    labels = _topic_labels(story, entries)
+    labels = _topic_labels(group, entries)
     subjects = [labels.partition_label(subject, room) for _, subject, _ in cells]
     subject_width = max([_MIN_SUBJECT_WIDTH, *map(text_width, subjects)])
     lines: list[Line] = [

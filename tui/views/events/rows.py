@@ -53,9 +53,9 @@ COLUMNS: Final = (
 CLOSED, OPEN = "▸", "▾"
 
 
-def is_expandable(story: EventGroup) -> bool:
+def is_expandable(group: EventGroup) -> bool:
     """Return whether an event group has more than one event, including dropped events."""
-    return story.size + story.dropped > 1
+    return group.size + group.dropped > 1
 
 
 @frozen
@@ -220,7 +220,7 @@ class EventGroupFilter:
         self._times: TimeFormatter | None = None
         self._matcher = EffectMatcher(Query(name_filter), ClusterState())
 
-    def _use_state(self, state: ClusterState) -> None:
+    def use_state(self, state: ClusterState) -> None:
         """Look up brokers and groups in a newer cluster state."""
         before, self._matcher = self._matcher, EffectMatcher(self._matcher.query, state)
         if self._matcher.cache_key != before.cache_key:
@@ -252,7 +252,7 @@ class EventGroupFilter:
         for group in groups:
             if group.id in opened and is_expandable(group):
                 entries[group.id] = (
-                    (yield from self._matching_entries(group)) if not self._filter.is_empty else None
+                    (yield from self.matching_entries(group)) if not self._filter.is_empty else None
                 )
         return FilteredEventGroups(groups, entries)
 
@@ -270,7 +270,7 @@ class EventGroupFilter:
             yield from self._matcher.first_effect(subjects.group_subject(group).searched_by(text))
         ) is not None
 
-    def _matching_entries(self, group: EventGroup) -> Steps[Sequence[int] | None]:
+    def matching_entries(self, group: EventGroup) -> Steps[Sequence[int] | None]:
         """Find the indexes of a group's events that pass the filter, incrementally.
 
         Returns None, meaning all events, if none passes, because the filter then matched the group itself.

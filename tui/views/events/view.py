@@ -130,7 +130,7 @@ class EventsView(DetailedTableView):
     def build(self) -> Steps[RowModel]:
         """Filter the timeline incrementally and build its row model."""
         state = self.state
-        self._search._use_state(state.cluster_state)
+        self._search.use_state(state.cluster_state)
         groups = yield from self._search.select(state.timeline, self._expanded, state.times)
         return events.EventRows(
             groups, events.EventTimeFormat(state.times, state.now()), state.snapshot.topics
@@ -147,7 +147,7 @@ class EventsView(DetailedTableView):
             return entry_lines(group.entry(entry_index or 0), time_format, self.size.width)
         if group.id in self._expanded:
             return ()
-        listed = None if self.name_filter.is_empty else (yield from self._search._matching_entries(group))
+        listed = None if self.name_filter.is_empty else (yield from self._search.matching_entries(group))
         return event_group_lines(group, time_format, self.size.width, self.detail_height, listed)
 
     @property
@@ -239,7 +239,7 @@ class EventsView(DetailedTableView):
     def _matcher(self) -> EffectMatcher:
         return EffectMatcher(self._query, self.cluster_state)
 
-    def _filtered_subject(self) -> Subject:
+    def filtered_subject(self) -> Subject:
         subject = self._current_subject()
         return subject._replace(related=partial(self._matcher().effects, subject))
 

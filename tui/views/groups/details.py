@@ -53,7 +53,7 @@ class GroupDetailOptions(NamedTuple):
 
 
 def group_lines(
-    detail: GroupDetail, look: GroupDetailOptions, width: int, height: int, offline: Offline = NONE_OFFLINE
+    detail: GroupDetail, options: GroupDetailOptions, width: int, height: int, offline: Offline = NONE_OFFLINE
 ) -> Sequence[Line]:
     """Return a group's heading, warnings and partitions, plus a lag chart if it is lagging and there is space.
 
@@ -65,9 +65,9 @@ def group_lines(
     counts = f"  {counted(len(detail.parts), 'partition')}{members}"
     title = heading((TextRun(safe(detail.name), Tone.TITLE), TextRun(counts, Tone.MUTED)), width)
     messages = (
-        *lag_advice(detail, look.keymap, offline),
+        *lag_advice(detail, options.keymap, offline),
         *offset_warnings(
-            detail.parts, look.kept_for, group_type=look.group_type, uncommitted=detail.uncommitted
+            detail.parts, options.kept_for, group_type=options.group_type, uncommitted=detail.uncommitted
         ),
     )
     wrapped = [(_INDENT, *line) for message in messages for line in wrap_line(message, width - _INDENT_WIDTH)]
@@ -76,10 +76,10 @@ def group_lines(
         detail.parts, available_height, offline, max(_MAX_NAME_WIDTH, width - _BESIDE_NAME_WIDTH)
     )
     table_width = max(map(cell_width, table)) + _GAP
-    size = LagChartSize(width - table_width, min(available_height - 1, _MAX_CHART_HEIGHT), look.glyphs)
+    size = LagChartSize(width - table_width, min(available_height - 1, _MAX_CHART_HEIGHT), options.glyphs)
     chart: Sequence[Line] = ()
     if size.width >= _MIN_CHART_WIDTH and size.height >= _MIN_CHART_HEIGHT and is_behind(detail):
-        chart = observed_lag_chart(detail.past, look.times, size)
+        chart = observed_lag_chart(detail.past, options.times, size)
     return (title, *wrapped, *join_side_by_side(table, chart, table_width))
 
 

@@ -42,7 +42,7 @@ class LatencyView(DetailedTableView):
     SPARKS = SparkWidths(8, 20, 40)
     COLUMNS = rows.columns(SPARKS.narrow, has_metrics=False)
     HAS_FILTER = False
-    _SHOWS_PROBES = True
+    SHOWS_PROBES = True
     KEEPS_DETAILS = True
     TABLE_SHARE = 0.4
 

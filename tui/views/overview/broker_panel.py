@@ -66,24 +66,24 @@ class _Widths:
 
 
 def broker_panel(
-    facts: OverviewFacts, width: int, rows: int, *, _advice: Line = (), _is_compact: bool = False
+    facts: OverviewFacts, width: int, rows: int, *, advice_line: Line = (), is_compact: bool = False
 ) -> Panel:
     """Build the Brokers panel. If not all brokers fit, those that are not up come first.
 
-    `_advice` follows the brokers. With `_is_compact`, only dedicated controllers get a row of their own.
+    `advice_line` follows the brokers. With `is_compact`, only dedicated controllers get a row of their own.
     """
     snapshot = facts.snapshot
     if not snapshot.brokers_loaded:
         return Panel((TextRun("Brokers", Tone.TITLE),), rows=(PanelRow((TextRun("loading…", Tone.MUTED),)),))
-    advice = [PanelRow(_advice, RowLink(PROBLEMS, "elect"))] if _advice and rows > 1 else []
+    advice = [PanelRow(advice_line, RowLink(PROBLEMS, "elect"))] if advice_line and rows > 1 else []
     brokers, rows = snapshot.brokers, rows - len(advice)
     if len(brokers) > rows:
         brokers = tuple(sorted(brokers, key=lambda broker: _health(facts, broker).is_up))[: rows - 1]
     spare = rows - max(1, len(snapshot.brokers))
-    details = _detail_rows(facts, width, spare, is_compact=_is_compact) if spare > 0 else []
-    is_named = _is_compact and any(_shows_controller(facts, broker) for broker in brokers)
+    details = _detail_rows(facts, width, spare, is_compact=is_compact) if spare > 0 else []
+    is_named = is_compact and any(_shows_controller(facts, broker) for broker in brokers)
     summary = _controller_summary(snapshot, has_row=bool(details), is_named=is_named or bool(details))
-    title = (TextRun("Brokers", Tone.TITLE), *(summary if _is_compact or not details else ()))
+    title = (TextRun("Brokers", Tone.TITLE), *(summary if is_compact or not details else ()))
     widths = _column_widths(snapshot, brokers, width, title)
     cells = max(1, widths.spark - 1)
     peaks = (peak(broker_samples(facts.rates, broker.id, cells), cells) for broker in brokers)

@@ -49,11 +49,11 @@ class _PanelEvent(NamedTuple):
 
 
 def event_panel(
-    facts: OverviewFacts, width: int, rows: int, *, _omitted: frozenset[str] = frozenset()
+    facts: OverviewFacts, width: int, rows: int, *, omitted: frozenset[str] = frozenset()
 ) -> Panel:
     """Build the Events panel from the `rows` most important events, newest first.
 
-    The traffic changes of the `_omitted` topics are already on the screen.
+    The traffic changes of the `omitted` topics are already on the screen.
     """
     title = (TextRun("Events", Tone.TITLE),)
     if not rows:
@@ -65,7 +65,7 @@ def event_panel(
     )
     if rows > 1 and ranked[rows:] and (latest := max(ranked, key=lambda event: event.at)) in ranked[rows:]:
         ranked[rows - 1] = latest
-    ranked[rows:] = _traffic_events(facts, rows - len(ranked), width, _omitted)
+    ranked[rows:] = _traffic_events(facts, rows - len(ranked), width, omitted)
     events = sorted(ranked, key=lambda event: -int(event.sort_at))
     since = facts.timeline.since
     if since is not None and events and (isinstance(facts.timeline, TimelineWithHistory) or facts.rates.past):

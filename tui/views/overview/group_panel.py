@@ -111,11 +111,11 @@ def groups_to_poll(view: GroupsSnapshot) -> GroupInterest:
 
 
 def group_panel(
-    facts: OverviewFacts, width: int, rows: int, *, _omitted: frozenset[str] = frozenset()
+    facts: OverviewFacts, width: int, rows: int, *, already_shown: frozenset[str] = frozenset()
 ) -> Panel:
     """Build the Consumer groups panel, with a row for each group that fits, worst first.
 
-    The `_omitted` groups are already on the screen, so only the title counts them.
+    The `already_shown` groups are already on the screen, so only the title counts them.
     """
     groups = facts.groups
     title = TextRun("Consumer groups", Tone.TITLE)
@@ -124,7 +124,7 @@ def group_panel(
             (title,), rows=(PanelRow((TextRun(_no_groups_message(facts), Tone.MUTED),), RowLink(GROUPS)),)
         )
     lagging = _urgent_groups(groups, facts.problems)
-    omitted = _omitted.intersection(detail.name for detail in lagging)
+    omitted = already_shown.intersection(detail.name for detail in lagging)
     omitted = omitted if len(omitted) < len(groups.listed) else frozenset()
     ranked = [row for row in _ranked_rows(facts, rows + len(omitted)) if row.name not in omitted]
     total, urgent = len(groups.listed) - len(omitted), len(lagging) - len(omitted)
@@ -149,7 +149,7 @@ def group_panel(
     return Panel((title, *counts), (headings,) if has_columns else (), tuple(shown))
 
 
-def folded_group_rows(facts: OverviewFacts, limit: int, *, _omitted: frozenset[str] = frozenset()) -> int:
+def folded_group_rows(facts: OverviewFacts, limit: int, *, omitted: frozenset[str] = frozenset()) -> int:
     """Return the rows that the panel needs, up to `limit`, if the groups that need no attention share one.
 
     Lag without a problem adds no row, or each run of a batch consumer would move the panels below.
@@ -157,9 +157,11 @@ def folded_group_rows(facts: OverviewFacts, limit: int, *, _omitted: frozenset[s
     lagging, tones = _urgent_groups(facts.groups, facts.problems), problem_tones(facts.problems)
     others = _ranked_rows(facts, limit)[len(lagging) :]
     doubtful = sum(row.status.tone in (Tone.WARN, Tone.BAD) for row in others)
-    unnamed = [detail.name for detail in lagging if detail.name not in _omitted]
-    troubled = sum(name in tones for name in unnamed)
-    return max(1, min(limit, troubled + doubtful + 1, len(facts.groups.listed) - len(lagging) + len(unnamed)))
+    unnamed = [detail.name for detail in lagging if detail.name not in omitted]
+    unhealthy = sum(name in tones for name in unnamed)
+    return max(
+        1, min(limit, unhealthy + doubtful + 1, len(facts.groups.listed) - len(lagging) + len(unnamed))
+    )
 
 
 def _ranked_rows(facts: OverviewFacts, limit: int) -> list[_GroupRow]:

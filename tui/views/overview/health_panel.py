@@ -119,7 +119,7 @@ def _panel_title(facts: OverviewFacts, worst: Problem, broker: Broker | None, wi
         return fit_problem_title(worst, width)
     if broker is None:
         return headline(worst, facts.times, facts.now, width)
-    outage = describe_broker_outage(broker, facts.times, facts.now, _faults=facts.snapshot.faults)
+    outage = describe_broker_outage(broker, facts.times, facts.now, faults=facts.snapshot.faults)
     return f"Broker {broker.id} {outage}"
 
 

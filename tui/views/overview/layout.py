@@ -48,10 +48,10 @@ PanelFactory = Callable[[OverviewFacts, int, int], Panel]
 
 
 def lay_out_panels(
-    facts: OverviewFacts, size: Size, *, _terminal_lines: int | None = None
+    facts: OverviewFacts, size: Size, *, terminal_lines: int | None = None
 ) -> tuple[PlacedPanel, ...]:
     """Build the overview panels and position them in an area of the given size."""
-    has_chart = (_terminal_lines or size.height + _CHROME_LINES) >= CHART_MIN_LINES
+    has_chart = (terminal_lines or size.height + _CHROME_LINES) >= CHART_MIN_LINES
     board = _Board(facts, size, has_chart=has_chart)
     if size.width >= BOXED_MIN_WIDTH:
         board.place_in_columns()
@@ -71,8 +71,8 @@ class _Board:
         width = inner_width(size.width, is_boxed=self._frame == _BOX)
         self._health = health_panel(facts, width)
         election = due_election(facts.snapshot, facts.problems)
-        is_said = election is None or problem_title(election) in plain(self._health.title)
-        self._advice = () if election is None or is_said else election_advice(election, facts.hint("elect"))
+        is_shown = election is None or problem_title(election) in plain(self._health.title)
+        self._advice = () if election is None or is_shown else election_advice(election, facts.hint("elect"))
         rows = len(self._health.rows)
         essential = min(rows, max(3, essential_row_count(facts, width)))
         self._least_health, self._whole_health = (n + self._frame if n else _RULE for n in (essential, rows))
@@ -88,14 +88,14 @@ class _Board:
         self._add(lambda *_: self._health, health)
         named = self._linked(ScreenName.GROUP)
         self._add(chart_panel, traffic)
-        self._add(partial(broker_panel, _advice=self._advice, _is_compact=True), brokers)
-        self._add(partial(group_panel, _omitted=named), groups)
+        self._add(partial(broker_panel, advice_line=self._advice, is_compact=True), brokers)
+        self._add(partial(group_panel, already_shown=named), groups)
         self._add_topics_and_events(topics, events)
 
     def _stack_claims(self) -> Iterator[Claim]:
         """Yield what an outage needs, then the usual topics, and then the details."""
         facts, topics = self._facts, self._topics
-        groups = partial(folded_group_rows, facts, _omitted=_subjects(self._health, None, ScreenName.GROUP))
+        groups = partial(folded_group_rows, facts, omitted=_subjects(self._health, None, ScreenName.GROUP))
         count, advice = max(1, len(facts.snapshot.brokers)), bool(self._advice)
         brokers = count + advice + needs_controller_row(facts.snapshot)
         yield Claim(Area.HEALTH, self._least_health, 1)
@@ -139,7 +139,7 @@ class _Board:
         )
         heights = divide_height(left.height, claims, (Area.GROUPS, Area.BROKERS))
         brokers, groups = _stacked(left, heights[Area.BROKERS], heights[Area.GROUPS])
-        self._add(partial(broker_panel, _advice=self._advice), brokers)
+        self._add(partial(broker_panel, advice_line=self._advice), brokers)
         self._add(group_panel, groups)
         self._add_topics_and_events(right.shrink((0, 0, 0, 1)), events)
 
@@ -181,7 +181,7 @@ class _Board:
         self._add(lambda facts, width, _: busiest_panel(facts, lists, busiest, width, changed), regions[1])
         shown = self._linked(ScreenName.TOPIC, first)
         self._add(largest_topics_panel, regions[2])
-        self._add(partial(event_panel, _omitted=shown), events)
+        self._add(partial(event_panel, omitted=shown), events)
 
     def _add(self, factory: PanelFactory, region: Region) -> None:
         """Build the panel of a region, unless that is empty. A region that is too low for a box gets a rule."""

@@ -78,7 +78,7 @@ def topic_lists(facts: OverviewFacts) -> TopicLists:
     leading = leading_changes(rates, topics)
     failed_at = _failure_times(facts) if leading else ()
     starts = sum([change.kind == "new" for change in leading.values()])
-    news = [
+    changed_names = [
         name
         for name, change in leading.items()
         if not (change.kind == "new" and starts > _MAX_STARTS)
@@ -89,7 +89,9 @@ def topic_lists(facts: OverviewFacts) -> TopicLists:
         for busy in facts.busiest
         if busy.name not in cut_off and (busy.per_s or busy.name in lost or busy.name not in leading)
     ]
-    changed = list(dict.fromkeys((*cut_off, *news, *(name for name in leading if name not in busiest))))
+    changed = list(
+        dict.fromkeys((*cut_off, *changed_names, *(name for name in leading if name not in busiest)))
+    )
     names = tuple(sorted({*changed, *busiest}))
     return TopicLists(
         changed, busiest, names, marked_changes(rates, topics), frozenset(offline), lost, len(facts.largest)

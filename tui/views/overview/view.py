@@ -153,9 +153,7 @@ class OverviewView(View):
         """Lay out and draw the panels, unless the board has no size yet."""
         size, self._shown_problems = self._board.size, self.state.problems
         if size.width and size.height:
-            self._board.show(
-                lay_out_panels(self._collect_facts(), size, _terminal_lines=self.app.size.height)
-            )
+            self._board.show(lay_out_panels(self._collect_facts(), size, terminal_lines=self.app.size.height))
 
     def _collect_facts(self) -> OverviewFacts:
         """Collect the console state and the derived values that the panels are built from."""
@@ -242,7 +240,7 @@ class OverviewView(View):
             subject_of(Kind(place.screen), place.subject) if place and place.screen in _PAGES else NO_SUBJECT
         )
 
-    def _spelled_out_subject(self) -> Subject:
+    def spelled_out_subject(self) -> Subject:
         """Return no subject while the health panel's title is selected and already has the whole name."""
         subject, placed = self._current_subject(), self._board.placed
         if subject.chain and self._board.selected == placed[0].panel.key:
@@ -257,7 +255,7 @@ class OverviewView(View):
         """Return the names of the busiest topics, which the overview displays."""
         return [busy.name for busy in self._busiest]
 
-    def _sparkline_topics(self) -> Collection[str]:
+    def sparkline_topics(self) -> Collection[str]:
         # The panels without sparklines set `row` on their links to topics.
         places = (link.place for link in self._board.keys if isinstance(link, RowLink) and link.row is None)
         return [str(place.subject) for place in places if place.screen is ScreenName.TOPIC]

@@ -84,7 +84,7 @@ class PartitionRowContext:
     broker: int | None = None
     """The broker whose replica sizes are shown, or None to show the size on each leader."""
     mutes_risks: bool = False
-    _stale_brokers: frozenset[int] = frozenset()
+    stale_brokers: frozenset[int] = frozenset()
 
 
 class PartitionRows(NamedRows, ReusableRows):
@@ -94,7 +94,7 @@ class PartitionRows(NamedRows, ReusableRows):
         self, index: PartitionIndex, look: PartitionRowContext, *, is_reversed: bool = False
     ) -> None:
         self.index = index
-        self._context: PartitionRowContext = look
+        self.context: PartitionRowContext = look
         self._is_reversed = is_reversed
 
     @property
@@ -107,9 +107,9 @@ class PartitionRows(NamedRows, ReusableRows):
 
     def row(self, index: int) -> Row:
         topic, number = self.at(index)
-        return partition_row(topic, partition_at(topic.table, number), self._context)
+        return partition_row(topic, partition_at(topic.table, number), self.context)
 
-    def _item_at(self, index: int) -> Hashable:
+    def item_at(self, index: int) -> Hashable:
         return self.at(index)
 
     def column_names(self, key: str) -> NameParts:
@@ -123,31 +123,32 @@ class PartitionRows(NamedRows, ReusableRows):
         return self.index.count - 1 - row if row is not None and self._is_reversed else row
 
 
-def partition_row(topic: Topic, partition: Partition, look: PartitionRowContext) -> Row:
+def partition_row(topic: Topic, partition: Partition, context: PartitionRowContext) -> Row:
     """Build the table row for one partition."""
-    changed = look.changes.for_partition(topic.name, partition.index)
-    broker_id = partition.leader if look.broker is None else look.broker
-    size_bytes = look.sizes.of_replica(broker_id, topic.name, partition.index)
-    state = partition_state_text(topic, partition, look.states.stalls)
+    changed = context.changes.for_partition(topic.name, partition.index)
+    broker_id = partition.leader if context.broker is None else context.broker
+    size_bytes = context.sizes.of_replica(broker_id, topic.name, partition.index)
+    state = partition_state_text(topic, partition, context.states.stalls)
     cells: dict[str, Cell] = {
         "partition": TextRun(str(partition.index)),
         "leader": leader_column_cell(partition, changed),
-        "replicas": replicas_cell(partition, look.states, topic),
-        "isr": isr_cell(partition, changed, topic, look.states),
+        "replicas": replicas_cell(partition, context.states, topic),
+        "isr": isr_cell(partition, changed, topic, context.states),
         "min": min_isr_cell(topic),
         "epoch": epoch_cell(partition),
-        rates.RATE: look.rates.cell((topic.name, partition.index)),
+        rates.RATE: context.rates.cell((topic.name, partition.index)),
         SIZE: marked_if_stale(
-            size_cell(size_bytes, Tone.NORMAL if size_bytes else Tone.MUTED), broker_id in look._stale_brokers
+            size_cell(size_bytes, Tone.NORMAL if size_bytes else Tone.MUTED),
+            broker_id in context.stale_brokers,
         ),
         "health": state,
     }
-    if look.mutes_risks and state.tone is Tone.WARN and not topic.is_deleting:
+    if context.mutes_risks and state.tone is Tone.WARN and not topic.is_deleting:
         cells = {column: tuple(map(muted, as_line(cell))) for column, cell in cells.items()}
     symbol = CHANGED_SIGN if changed else ""
-    if not look.with_topic:
+    if not context.with_topic:
         ordered = cells_in_order(_SINGLE_TOPIC_COLUMNS, cells)
-        return Row(partition.index, ordered, sign=symbol, marked=partition.index in look.marks)
+        return Row(partition.index, ordered, sign=symbol, marked=partition.index in context.marks)
     key = (topic.name, partition.index)
     cells["topic"] = TextRun(safe(topic.name))
-    return Row(key, cells_in_order(COLUMNS, cells), sign=symbol, marked=key in look.marks)
+    return Row(key, cells_in_order(COLUMNS, cells), sign=symbol, marked=key in context.marks)

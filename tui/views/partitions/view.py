@@ -174,7 +174,7 @@ class PartitionTableView(TableView):
             self._change_marks.current(),
             rates=self.state.rate_renderer(self.spark_width, self._visible_keys),
             sizes=snapshot.sizes,
-            _stale_brokers=brokers_with_stale_sizes(snapshot),
+            stale_brokers=brokers_with_stale_sizes(snapshot),
             broker=self.size_broker,
             mutes_risks=is_outage(snapshot),
         )

@@ -196,7 +196,7 @@ class ProblemsView(DetailedTableView):
     def _effect_matcher(self) -> EffectMatcher:
         return EffectMatcher(Query(self.name_filter), self.cluster_state)
 
-    def _filtered_subject(self) -> Subject:
+    def filtered_subject(self) -> Subject:
         subject = self._current_subject()
         return subject._replace(related=partial(self._effect_matcher().effects, subject))
 
@@ -315,9 +315,9 @@ class ProblemsView(DetailedTableView):
             return (
                 TextRun(f"No {'affected' if self.name_filter.is_empty else 'matching'} {noun}s", Tone.TITLE),
             )
-        text, troubled = counted(model.count, noun), self.state.snapshot.topics.health.troubled
-        if is_by_topic and troubled and self.name_filter.is_empty and self._stalls is None:
-            text = f"{counted(troubled, 'partition')} in {text}"
+        text, unhealthy = counted(model.count, noun), self.state.snapshot.topics.health.troubled
+        if is_by_topic and unhealthy and self.name_filter.is_empty and self._stalls is None:
+            text = f"{counted(unhealthy, 'partition')} in {text}"
         return (TextRun(text, Tone.TITLE), TextRun(self._order_note))
 
     @property

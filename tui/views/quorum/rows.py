@@ -71,7 +71,7 @@ _SERVER_SYMBOLS: Final = {
 }
 
 
-def _columns(snapshot: ClusterSnapshot) -> tuple[ColumnSpec, ...]:
+def quorum_columns(snapshot: ClusterSnapshot) -> tuple[ColumnSpec, ...]:
     """Return the columns. If a node has two rows, the directory ID is kept, because only it tells them apart."""
     quorum = snapshot.quorum
     nodes = [] if quorum is None else [replica.id for replica in (*quorum.voters, *quorum.observers)]
@@ -179,11 +179,15 @@ def _voter_row(
         note,
         TextRun(controller.directory_id or "", Tone.MUTED),
     )
-    key = controller.address if controller.id is None else _row_key(controller.id, controller.directory_id)
+    key = (
+        controller.address
+        if controller.id is None
+        else quorum_row_key(controller.id, controller.directory_id)
+    )
     return Row(key, cells, sign=symbol)
 
 
-def _row_key(node: int, directory_id: str | None) -> int | tuple[int, str]:
+def quorum_row_key(node: int, directory_id: str | None) -> int | tuple[int, str]:
     """Return the key of a replica's row. A node with a new disk has two rows."""
     return node if directory_id is None else (node, directory_id)
 
@@ -235,7 +239,9 @@ def _replica_row(
         TextRun(note, Tone.MUTED),
         TextRun(replica.directory_id or "", Tone.MUTED),
     )
-    return Row(_row_key(replica.id, replica.directory_id), cells, sign=CONTROLLER_SYMBOL if is_leader else "")
+    return Row(
+        quorum_row_key(replica.id, replica.directory_id), cells, sign=CONTROLLER_SYMBOL if is_leader else ""
+    )
 
 
 def _format_caught_up_age(seconds: float) -> str:

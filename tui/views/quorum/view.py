@@ -60,7 +60,7 @@ class QuorumView(TableView):
     KEYS: ClassVar[Mapping[str, str]] = {"history": "history", "refresh": "refresh", "copy": "copy"}
     COLUMNS = quorum.COLUMNS
     HAS_FILTER = False
-    _SHOWS_PROBES = True
+    SHOWS_PROBES = True
     _ROWS = Kind.BROKER
 
     def __init__(self, state: ConsoleState) -> None:
@@ -75,7 +75,7 @@ class QuorumView(TableView):
         return (self._summary_panel, self.table, self._history_panel)
 
     def columns(self, spark_width: int) -> Sequence[ColumnSpec]:
-        return quorum._columns(self.state.snapshot)
+        return quorum.quorum_columns(self.state.snapshot)
 
     def build(self) -> Steps[RowModel]:
         """Build a row for each voter and observer."""
@@ -144,7 +144,9 @@ class QuorumView(TableView):
         state = self.state.snapshot.quorum
         replicas = () if state is None else (*state.voters, *state.observers)
         key = self.table.cursor_key
-        return next((each for each in replicas if quorum._row_key(each.id, each.directory_id) == key), None)
+        return next(
+            (each for each in replicas if quorum.quorum_row_key(each.id, each.directory_id) == key), None
+        )
 
     def current_selection(self) -> Selection:
         """Return the voter or observer under the cursor as the selection."""

@@ -38,7 +38,7 @@ MAX_LISTED_PARTITIONS: Final = 200
 
 
 def node_verdict_lines(
-    verdict: StopVerdict, word: str, looked: StopPollResult, move_key: str, width: int
+    verdict: StopVerdict, word: str, poll: StopPollResult, move_key: str, width: int
 ) -> Iterator[Line]:
     """Yield a heading and bullet points that explain whether one node is safe to stop.
 
@@ -51,9 +51,9 @@ def node_verdict_lines(
     if verdict.is_away:
         yield from bullet_lines("●", Tone.GOOD, "it is already down, so stopping it changes nothing", width)
         return
-    advise = partial(_replication_advice, looked.snapshot, move_key) if verdict.may_stop else None
+    advise = partial(_replication_advice, poll.snapshot, move_key) if verdict.may_stop else None
     yield from _reason_lines(verdict, width, advise)
-    for symbol, tone, text in _safe_stop_notes(verdict, looked.snapshot) if verdict.may_stop else ():
+    for symbol, tone, text in _safe_stop_notes(verdict, poll.snapshot) if verdict.may_stop else ():
         yield from bullet_lines(symbol, tone, text, width)
 
 
@@ -85,10 +85,10 @@ def affected_partition_lines(
 
 
 def combined_verdict_lines(
-    together: StopVerdict, word: str, looked: StopPollResult, width: int
+    together: StopVerdict, word: str, poll: StopPollResult, width: int
 ) -> Iterator[Line]:
     """Yield a heading and bullet points that explain whether the marked nodes are safe to stop together."""
-    node_list = format_nodes(sorted(looked.verdicts.marks), "Node")
+    node_list = format_nodes(sorted(poll.verdicts.marks), "Node")
     yield heading((TextRun(f"{node_list} together: ", Tone.TITLE), TextRun(word, VERDICT_TONES[word])), width)
     yield from _reason_lines(together, width)
     if word == "yes":

@@ -215,12 +215,12 @@ def _evaluate_snapshot(snapshot: ClusterSnapshot, marks: frozenset[int]) -> Stop
     )
 
 
-def merge_verdicts(quick: StopVerdict, asked: StopVerdict | None) -> StopVerdict:
-    """Combine the snapshot's verdict `quick` with the brokers' verdict `asked`, preferring the brokers'.
+def merge_verdicts(quick: StopVerdict, from_brokers: StopVerdict | None) -> StopVerdict:
+    """Combine the snapshot's verdict `quick` with the brokers' verdict `from_brokers`, preferring the brokers'.
 
     The snapshot's verdict wins if only it forbids the stop. It is returned as unconfirmed if the brokers gave
     no verdict, or if the node has gone down or come back since.
     """
-    if asked is None or quick.is_away is not asked.is_away:
+    if from_brokers is None or quick.is_away is not from_brokers.is_away:
         return as_unconfirmed(quick)
-    return quick if asked.may_stop and not quick.may_stop else asked
+    return quick if from_brokers.may_stop and not quick.may_stop else from_brokers

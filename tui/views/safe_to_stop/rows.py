@@ -80,15 +80,15 @@ def verdict_label(verdict: StopVerdict, *, is_sure: bool, is_held: bool = False)
     return outage_label(verdict) or "yes"
 
 
-def rows(looked: StopPollResult, turns: RollingRestart, now: float, marks: Collection[Hashable]) -> list[Row]:
+def rows(poll: StopPollResult, turns: RollingRestart, now: float, marks: Collection[Hashable]) -> list[Row]:
     """Return a row for each node, in the order of the rolling restart."""
     order = {turn.node.id: index for index, turn in enumerate(turns.in_order)}
-    verdicts = looked.verdicts.each.verdicts
+    verdicts = poll.verdicts.each.verdicts
     return [
         _node_row(
             verdict,
-            looked,
-            verdict_label(verdict, is_sure=looked.is_sure, is_held=turns.should_hold({verdict.id})),
+            poll,
+            verdict_label(verdict, is_sure=poll.is_sure, is_held=turns.should_hold({verdict.id})),
             stage_cell(turns, turns.turns.get(verdict.id), now),
             is_marked=verdict.id in marks,
         )

@@ -328,8 +328,8 @@ class SafeToStopView(DetailedTableView):
         is_due = {"elect": awaits_election, "move": bool(self._unreplicated_topics) and not awaits_election}
         return {name: label for name, label in self.KEYS.items() if is_due.get(name, True)}
 
-    def _key_labels(self) -> Mapping[str, str]:
-        labels = dict(super()._key_labels())
+    def shown_keys(self) -> Mapping[str, str]:
+        labels = dict(super().shown_keys())
         if (broker := self._broker_awaiting_election) not in (None, self.table.cursor_key):
             labels["elect"] = f"elect for broker {broker}"
         if self._unreplicated_topics:

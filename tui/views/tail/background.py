@@ -46,8 +46,8 @@ class TailSummary:
 
     def title(self, keys: Mapping[str, str], width: int) -> Line:
         """Format what is tailed, how many records matched, the tail's state, and `keys`, which labels commands."""
-        run, snapshot = self.run, self.run._newest
-        wanted = cut_middle(safe(tail_lines._format_filter(snapshot, run.spec.filter.text)), width // 3)
+        run, snapshot = self.run, self.run.newest
+        wanted = cut_middle(safe(tail_lines.format_filter(snapshot, run.spec.filter.text)), width // 3)
         is_masked = any(self._decoder.is_masked(run.spec.topic, part) for part in RecordPart)
         matched = "" if snapshot is None else f"{number(snapshot.counts.matched)} matched"
         state = tail_lines.state_remark(snapshot, is_following=True, newer=0, key="")
@@ -69,7 +69,7 @@ class TailSummary:
 
     def lines(self, width: int, rows: int, *, can_open: bool) -> tuple[Line, ...]:
         """Return the newest records that fit in `rows`, and below them the tail's most important warning."""
-        snapshot = self.run._newest
+        snapshot = self.run.newest
         notes = tail_lines.footnote_lines(snapshot, self.run.failure)
         warnings = tuple(note for note in notes if note[0].tone is Tone.WARN)[:1]
         if snapshot is None:

@@ -92,7 +92,7 @@ class JsonColumns:
         runs: list[TextRun] = []
         for column in self.columns:
             runs += [column.cell(values.pop(column.path, "")), TextRun(" " * _GAP)]
-        if self.room - self._field_width < _MIN_REST_WIDTH:
+        if self.room - self.field_width < _MIN_REST_WIDTH:
             return tuple(runs)
         hidden = {column.path for column in self.columns}
         hidden |= {path for path in self.dropped if _equals_key(values.get(path), key)}
@@ -100,7 +100,7 @@ class JsonColumns:
         return (*runs, TextRun(safe(format_json_value(rest)), Tone.MUTED)) if rest else tuple(runs)
 
     @property
-    def _field_width(self) -> int:
+    def field_width(self) -> int:
         """Return the combined width of the columns, including the gap after each."""
         return sum(column.width + _GAP for column in self.columns)
 
@@ -112,7 +112,7 @@ class JsonColumns:
             for column in self.columns
         )
         wide = replace(self, columns=columns, room=room)
-        while wide._field_width - _GAP > room and wide.columns:
+        while wide.field_width - _GAP > room and wide.columns:
             wide = replace(wide, columns=wide.columns[:-1])
         return self if wide == self else wide
 

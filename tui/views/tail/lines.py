@@ -317,7 +317,7 @@ def title(topic: str, view: TailSnapshot | None, filter_text: str, *, is_masked:
     """Format the screen title, such as `orders  key = c42   1 of 6 partitions: 4 (murmur2, 600 samples)`."""
     runs = [TextRun(safe(topic), Tone.TITLE)]
     if filter_text:
-        runs += [TextRun("  "), TextRun(safe(_format_filter(view, filter_text)), Tone.ACCENT)]
+        runs += [TextRun("  "), TextRun(safe(format_filter(view, filter_text)), Tone.ACCENT)]
     if view is not None:
         runs += [TextRun("   "), *_describe_partitions(view)]
     if is_masked:
@@ -325,7 +325,7 @@ def title(topic: str, view: TailSnapshot | None, filter_text: str, *, is_masked:
     return tuple(runs)
 
 
-def _format_filter(snapshot: TailSnapshot | None, text: str) -> str:
+def format_filter(snapshot: TailSnapshot | None, text: str) -> str:
     """Format the filter for the title, writing a lone exact-key condition as `key = value`."""
     key = text.removeprefix("key=")
     is_key_only = (

@@ -23,7 +23,7 @@ class RecordList:
         self._decoder = decoder
         self._state = state
         self._formatter_class: type[TailLineFormatter] = TailLineFormatter
-        self.look: TailLineFormatter | None = None
+        self.formatter: TailLineFormatter | None = None
         """The current line formatter, or None if the lines must be formatted again."""
         self.revision: int | None = None
         """The revision of the filter that produced the displayed records."""
@@ -62,7 +62,7 @@ class RecordList:
         return current is not None and (shown is None or record_identity(current) != record_identity(shown))
 
     @property
-    def _is_pane_outdated(self) -> bool:
+    def is_pane_outdated(self) -> bool:
         """Return whether the record pane must be redrawn. A topic's configs can arrive after its records."""
         return self.has_newer or self._shows_tombstone != self._is_tombstone(self.in_full)
 
@@ -81,7 +81,7 @@ class RecordList:
         # The list grows faster than the position is redrawn.
         position = "" if self._lines.is_following else position
         self._shows_tombstone = self._is_tombstone(record)
-        options = RecordDisplayOptions(self._decoder, state.times, _is_tombstone=self._shows_tombstone)
+        options = RecordDisplayOptions(self._decoder, state.times, is_tombstone=self._shows_tombstone)
         self._panes.show_record(record, position, options, state.now())
         state.schemas_met.update(decoded_schemas(record, self._decoder) if record is not None else ())
 
@@ -103,7 +103,7 @@ class RecordList:
     @property
     def is_outdated(self) -> bool:
         """Return whether the lines must be formatted again because the width, time settings or date changed."""
-        formatter, state = self.look, self._state
+        formatter, state = self.formatter, self._state
         return formatter is not None and not formatter.is_valid_for(
             state.times, self._panes.line_width, state.now()
         )
@@ -111,7 +111,7 @@ class RecordList:
     def show(self, view: TailSnapshot) -> None:
         """Show the records of a tail snapshot, reusing the formatted lines if the filter and layout are unchanged."""
         window, lines = view.window, self._lines
-        formatter = self.look or self._reset_formatter()
+        formatter = self.formatter or self._reset_formatter()
         layout = formatter.layout if self._decoder.samples == view.samples else None
         self._decoder.samples = view.samples
         formatter.widen(window.between(window.end - max(1, lines.size.height), window.end))
@@ -142,5 +142,7 @@ class RecordList:
     def _reset_formatter(self) -> TailLineFormatter:
         """Create, store and return a line formatter for the current width and time."""
         state = self._state
-        self.look = self._formatter_class(self._decoder, state.times, self._panes.line_width, state.now())
-        return self.look
+        self.formatter = self._formatter_class(
+            self._decoder, state.times, self._panes.line_width, state.now()
+        )
+        return self.formatter

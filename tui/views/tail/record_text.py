@@ -69,7 +69,7 @@ class RecordDisplayOptions:
     mode: ValueMode = ValueMode.PRETTY
     most_bytes: int = INITIAL_VALUE_BYTES
     width: int = 80
-    _is_tombstone: bool = False
+    is_tombstone: bool = False
     """Whether the record deletes its key from a compacted topic."""
 
     def decode_value(self, record: Record) -> DecodedText:
@@ -92,57 +92,59 @@ def record_title(record: Record) -> Line:
     )
 
 
-def record_lines(record: Record, look: RecordDisplayOptions, why: str) -> tuple[Line, ...]:
+def record_lines(record: Record, options: RecordDisplayOptions, why: str) -> tuple[Line, ...]:
     """Return all the lines of a record's page, truncated and wrapped to the width.
 
     `why` explains why the record is in its partition.
     """
-    return tuple(piece for line in _page_lines(record, look, why) for piece in _hard_wrap(line, look.width))
+    return tuple(
+        piece for line in _page_lines(record, options, why) for piece in _hard_wrap(line, options.width)
+    )
 
 
-def lines_beside(record: Record, look: RecordDisplayOptions, now: float) -> tuple[Line, ...]:
+def lines_beside(record: Record, options: RecordDisplayOptions, now: float) -> tuple[Line, ...]:
     """Return the lines for the pane beside the list: time, partition, offset, size, the first headers and the value."""
-    headers = look.decoder.masked_headers(record)[:_MAX_PANE_HEADERS]
+    headers = options.decoder.masked_headers(record)[:_MAX_PANE_HEADERS]
     lines = [
-        (_label("time"), *_timestamp_and_age(record, look, now)),
+        (_label("time"), *_timestamp_and_age(record, options, now)),
         (_label("partition"), TextRun(str(record.partition)), *_offset_and_size(record)),
         *(
-            (_label(name), TextRun(_header_text(name, content or b"", look.decoder)))
+            (_label(name), TextRun(_header_text(name, content or b"", options.decoder)))
             for name, content in headers
         ),
         (),
-        *_value_lines(record, look.decode_value_prefix(record), look),
+        *_value_lines(record, options.decode_value_prefix(record), options),
     ]
     if record.value is None:
-        lines.append(_null_value_line(look))
-    return tuple(piece for line in lines for piece in _hard_wrap(line, look.width))
+        lines.append(_null_value_line(options))
+    return tuple(piece for line in lines for piece in _hard_wrap(line, options.width))
 
 
-def lines_below(record: Record, look: RecordDisplayOptions, now: float, height: int) -> tuple[Line, ...]:
+def lines_below(record: Record, options: RecordDisplayOptions, now: float, height: int) -> tuple[Line, ...]:
     """Return the lines for the short pane below the list: the value, then one line of metadata.
 
     JSON gets one line per field only if that fits in `height`.
     """
-    text = _truncate(look.decode_value_prefix(record).text, _MAX_BELOW_CHARS)
+    text = _truncate(options.decode_value_prefix(record).text, _MAX_BELOW_CHARS)
     parts = indent_json(text) if is_json(text) else [" ".join(text.split())]
     if len(parts) >= height:
         parts = [" ".join(part.strip() for part in parts)]
     values = [_json_line(part) for part in parts] if is_json(text) else [(TextRun(safe(parts[0])),)]
     if record.value is None:
-        values = [_null_value_line(look)]
+        values = [_null_value_line(options)]
     metadata = (
         TextRun("partition ", Tone.MUTED),
         TextRun(str(record.partition)),
         *_offset_and_size(record),
         TextRun("   "),
     )
-    shown = (piece for value in values for piece in wrap_line(value, look.width))
-    return (*shown, (*metadata, *_timestamp_and_age(record, look, now)))
+    shown = (piece for value in values for piece in wrap_line(value, options.width))
+    return (*shown, (*metadata, *_timestamp_and_age(record, options, now)))
 
 
 def _null_value_line(options: RecordDisplayOptions) -> Line:
     return (
-        TextRun("tombstone (null value): deletes this key" if options._is_tombstone else ABSENT, Tone.MUTED),
+        TextRun("tombstone (null value): deletes this key" if options.is_tombstone else ABSENT, Tone.MUTED),
     )
 
 
@@ -378,10 +380,10 @@ def _hard_wrap_runs(line: Line, width: int) -> Sequence[Line]:
     return [tuple(piece) for piece in pieces]
 
 
-def value_to_copy(record: Record, look: RecordDisplayOptions) -> str:
+def value_to_copy(record: Record, options: RecordDisplayOptions) -> str:
     """Return the record's whole value as it was produced, without added indentation, or as hex in hex mode."""
-    value = look.decode_value(record)
-    if look.mode is ValueMode.HEX and value.shows_bytes:
+    value = options.decode_value(record)
+    if options.mode is ValueMode.HEX and value.shows_bytes:
         return (record.value or b"").hex(" ")
     return value.text
 

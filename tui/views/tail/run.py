@@ -38,9 +38,9 @@ class TailRun:
         self.spec = spec
         """The most recently requested spec."""
         self._wake = wake
-        self._newest: TailSnapshot | None = None
+        self.newest: TailSnapshot | None = None
         self._is_wake_pending = False
-        self._is_stopped = False
+        self.is_stopped = False
         self._readers = 1
         """The number of tails that divide the rate limit of `spec`."""
         self._running: RunningTail | None = None
@@ -75,7 +75,7 @@ class TailRun:
         if future.cancelled():
             return
         self._running = future.result()
-        if self._is_stopped:
+        if self.is_stopped:
             self._running.stop()
         self._send_spec()
 
@@ -87,20 +87,20 @@ class TailRun:
         if self._running is not None:
             self._running.want(spec)
 
-    def _share_rate_limit(self, readers: int) -> None:
+    def share_rate_limit(self, readers: int) -> None:
         """Use only this tail's part of a rate limit that applies to `readers` tails together."""
         if readers != self._readers:
             self._readers = readers
             self._send_spec()
 
     @property
-    def _is_reading(self) -> bool:
-        has_ended = self._newest is not None and self._newest.state is TailState.ENDED
-        return not (has_ended or self._is_stopped) and self.failure is None
+    def is_reading(self) -> bool:
+        has_ended = self.newest is not None and self.newest.state is TailState.ENDED
+        return not (has_ended or self.is_stopped) and self.failure is None
 
     def _publish(self, snapshot: TailSnapshot) -> None:
         """Store a new snapshot and wake the screen."""
-        self._newest = snapshot
+        self.newest = snapshot
         self._wake_once()
 
     def _wake_once(self) -> None:
@@ -112,17 +112,17 @@ class TailRun:
     def take(self) -> TailSnapshot | None:
         """Return the newest snapshot, and allow the next one to wake the screen again."""
         self._is_wake_pending = False
-        return self._newest
+        return self.newest
 
     def update_spec(self, spec: TailSpec) -> None:
         """Apply a new spec to the tail. If the tail is still starting, the spec is applied once it runs."""
         self.spec = spec
-        self._is_stopped = False  # A new spec can restart a stopped tail, which only its snapshots reveal.
+        self.is_stopped = False  # A new spec can restart a stopped tail, which only its snapshots reveal.
         self._send_spec()
 
     def stop(self) -> None:
         """Stop the tail, or have it stopped as soon as it has started."""
-        self._is_stopped = True
+        self.is_stopped = True
         if self._running is not None:
             self._running.stop()
 

@@ -53,7 +53,7 @@ class ConsoleTails:
         else:
             pinned = self._pin.run
             spec = replace(spec, bytes_per_s=pinned.spec.bytes_per_s)
-            self.current = pinned if pinned._is_reading and _reads_same(spec, pinned.spec) else start(spec)
+            self.current = pinned if pinned.is_reading and _reads_same(spec, pinned.spec) else start(spec)
         self.divide_rate_limit()
 
     def stop_current(self) -> None:
@@ -70,21 +70,21 @@ class ConsoleTails:
 
     def divide_rate_limit(self) -> None:
         """Give each reader that is still reading an equal part of the rate limit."""
-        reading = [run for run in self.runs if run._is_reading]
+        reading = [run for run in self.runs if run.is_reading]
         for run in reading:
-            run._share_rate_limit(len(reading))
+            run.share_rate_limit(len(reading))
 
     def background_topics(self) -> tuple[str, ...]:
         """Return the topic of each running tail, except the one that fills the screen."""
         shown = self.current if self._records.is_shown else None
-        return tuple(safe(run.spec.topic) for run in self.runs if run._is_reading and run is not shown)
+        return tuple(safe(run.spec.topic) for run in self.runs if run.is_reading and run is not shown)
 
     def commands(self) -> frozenset[str]:
         """Return the names of the commands that act on a tail from the current screen."""
         if self._records.is_shown and self.is_pinned and not self.is_shared:
             # A stop that was meant for a search that has just finished must not end the pin.
             return frozenset({"pin-tail"})
-        is_reading = self.current is not None and self.current._is_reading
+        is_reading = self.current is not None and self.current.is_reading
         return frozenset({"pin-tail", "stop-reading"} if is_reading or self.is_pinned else ())
 
     @property
@@ -125,7 +125,7 @@ class ConsoleTails:
             return ()
         keys = {"tail": "open"} if self.is_shared else {}
         keys["pin-tail"] = self.pin_label
-        if self._pin.run._is_reading and not self._records.is_shown:
+        if self._pin.run.is_reading and not self._records.is_shown:
             keys["stop-reading"] = "stop"
         return (self._pin.title(keys, width), *self._pin.lines(width, rows, can_open=self.is_shared))
 

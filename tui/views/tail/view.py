@@ -169,7 +169,7 @@ class TailView(View):
         super().show_location(place)
         self._pacing.draw_now()
 
-    def _close(self) -> None:
+    def close(self) -> None:
         """Schedule the tail to stop, so that a quick look at a topic does not leave a consumer behind."""
         if self._run is not None and not self._tails.is_shared:
             self._stop_timer = self.set_timer(HIDDEN_TIMEOUT_S, self._stop_if_hidden)
@@ -190,7 +190,7 @@ class TailView(View):
     def _stop_if_hidden(self) -> None:
         """Stop the tail if it is still out of sight, and store a message that says how to resume it."""
         self._stop_timer = None
-        if self._run is not None and not (self.is_shown or self._tails.is_shared or self._run._is_stopped):
+        if self._run is not None and not (self.is_shown or self._tails.is_shared or self._run.is_stopped):
             self._run.stop()
             self.away = f"Stopped after one minute in the background. {self._resume_hint}"
             self._restarts_when_shown = self.lines.is_following
@@ -274,7 +274,7 @@ class TailView(View):
 
     def _schema_loaded(self) -> None:
         """Discard the formatted lines and schedule a redraw, because a new schema may change how records look."""
-        self._list.look = self._list.revision = self._list.in_full = None
+        self._list.formatter = self._list.revision = self._list.in_full = None
         if self.is_shown:
             self._pacing.request_draw()
 
@@ -284,7 +284,7 @@ class TailView(View):
         snapshot = run.take() if run is not None else None
         if snapshot is not None:
             self._tail = snapshot
-            if run is not None and run._is_reading:  # A new filter can restart the tail.
+            if run is not None and run.is_reading:  # A new filter can restart the tail.
                 self.away, self._restarts_when_shown = None, False
             if snapshot.filter_revision != self._list.revision:
                 self._list.in_full = None
@@ -330,7 +330,7 @@ class TailView(View):
         if run is not None and run.failure is not None and self._tail is None:
             self._start_tail(run.spec, is_restart=True)
         if self._list.is_outdated:
-            self._list.look = None
+            self._list.formatter = None
         self._pacing.draw_now()
 
     def on_resize(self) -> None:
@@ -349,7 +349,7 @@ class TailView(View):
             self.update_view()
         else:
             super().update_view()
-        if self._list._is_pane_outdated:
+        if self._list.is_pane_outdated:
             # Not on every tick, or the changing age would redraw an idle screen.
             self._list.update_record_pane()
 
@@ -360,7 +360,7 @@ class TailView(View):
             return
         if cluster.is_unanswered or (self._has_failed and not cluster.brokers_loaded):
             self._awaits_cluster = True
-        elif self._awaits_cluster and self._has_failed and self._run and not self._run._is_stopped:
+        elif self._awaits_cluster and self._has_failed and self._run and not self._run.is_stopped:
             self._start_tail(self._run.spec, is_restart=True)
 
     def _follow_playback(self) -> None:
@@ -589,7 +589,7 @@ class TailView(View):
     def filter_text(self) -> str:
         return self._filters.combined.text
 
-    def _linked_location(self, place: Location) -> Location:
+    def linked_location(self, place: Location) -> Location:
         if place.screen != ScreenName.TAIL or not self._topic:
             return place
         return Location(ScreenName.TAIL, self._topic, self.filter_text or None)
@@ -605,7 +605,7 @@ class TailView(View):
         self._update_footer()
         self.show_title()
 
-    def _check_filter(self, text: str) -> bool:
+    def check_filter(self, text: str) -> bool:
         is_valid = self._parse_filter(text) is not None
         self._update_footer()
         self.show_title()
@@ -627,7 +627,7 @@ class TailView(View):
         else:
             self._apply_filters(FilterStack().add(record_filter))
 
-    def _cancel_filter(self) -> None:
+    def cancel_filter(self) -> None:
         self._filter_error = ""
         self._apply_filters(self._filters)
 

@@ -115,18 +115,18 @@ class HistoryRows:
         return self._index.get(key)
 
 
-def describe_entry_cause(story: EventGroup, entry: TimelineEntry) -> str:
+def describe_entry_cause(group: EventGroup, entry: TimelineEntry) -> str:
     """Describe the cause of an entry, or return an empty string if it is unknown or the entry is itself a cause."""
-    head = story.head
+    head = group.head
     if head is None or head == entry or entry.kind in UNCLEAN:
         return ""
     if head.kind in UNCLEAN:
         return (
-            "unclean election" if EventKind.UNCLEAN_ELECTION in story.counts else "possibly unclean election"
+            "unclean election" if EventKind.UNCLEAN_ELECTION in group.counts else "possibly unclean election"
         )
     if head.kind in BROKER_DOWN_KINDS and _follows_return(entry, head.broker):
         return f"broker {head.broker} returned"
-    return event_group_title(story)
+    return event_group_title(group)
 
 
 def _follows_return(entry: TimelineEntry, broker: int | None) -> bool:

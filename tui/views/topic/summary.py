@@ -39,7 +39,9 @@ def title(topic: Topic, snapshot: ClusterSnapshot) -> Line:
     return tuple(runs)
 
 
-def summary_lines(snapshot: ClusterSnapshot, topic: Topic, look: RateRenderer = NO_RATES) -> tuple[Line, ...]:
+def summary_lines(
+    snapshot: ClusterSnapshot, topic: Topic, renderer: RateRenderer = NO_RATES
+) -> tuple[Line, ...]:
     """Return lines with a topic's size and main settings, its health, and its throughput if that is known."""
     size_bytes = snapshot.sizes.by_topic.get(topic.name)
     size = missing_value_text(snapshot, LOG_DIRECTORIES) if size_bytes is None else size_with_unit(size_bytes)
@@ -52,7 +54,7 @@ def summary_lines(snapshot: ClusterSnapshot, topic: Topic, look: RateRenderer = 
         f"local size {size}" if topic.settings.is_tiered else f"size {size}",
         *_retention_labels(topic),
     )
-    traffic = (_throughput_line(topic, look),) if look.rates is not EMPTY_RATES else ()
+    traffic = (_throughput_line(topic, renderer),) if renderer.rates is not EMPTY_RATES else ()
     stalled = topic_stall_label(Stalls.from_snapshot(snapshot), topic)
     return line("   ".join(properties)), (stalled,) if stalled else tuple(_health_summary(topic)), *traffic
 

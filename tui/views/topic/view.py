@@ -196,7 +196,7 @@ class TopicView(TabbedView):
 
     @property
     def _row_kind(self) -> Kind | None:
-        return self._active_tab._ROWS
+        return self._active_tab.ROWS
 
     @property
     def _active_filter(self) -> NameFilter:
@@ -253,13 +253,13 @@ class TopicView(TabbedView):
             self._active_tab.open_row()
 
     def _row_subject(self, key: Hashable) -> Subject:
-        return self._active_tab._row_subject(key)
+        return self._active_tab.row_subject(key)
 
     def visible_topics(self) -> Collection[str]:
         """Return the name of the displayed topic as a set."""
         return {self.subject}
 
-    def _sparkline_topics(self) -> Collection[str]:
+    def sparkline_topics(self) -> Collection[str]:
         return self.visible_topics()
 
     def wanted_groups(self) -> GroupInterest:

@@ -93,7 +93,7 @@ async def _agrees_to_omit_configs(app: DialogHost, source: SourceTopic) -> bool:
     name = safe(source.topic.name)
     intro = (
         line(TextRun(f"▲ Could not read the configs of {name}.", Tone.WARN)),
-        *([line(safe(source._failure))] if source._failure else []),
+        *([line(safe(source.failure))] if source.failure else []),
         line("The new topic would get the default retention, cleanup policy and min ISR."),
         line("To try again, close this dialog first."),
     )
@@ -282,10 +282,10 @@ async def _fetch_source_topic(state: ConsoleState, like: str | None) -> SourceTo
             PREFETCH_TIMEOUT_S + 0.5,
         )
     except (AdapterError, TimeoutError) as error:
-        return SourceTopic(topic, _failure=str(error) or "The request timed out.")
+        return SourceTopic(topic, failure=str(error) or "The request timed out.")
     if details.configs is None:
         fault = next((each for each in details.faults if each.what == "configuration"), None)
-        return SourceTopic(topic, _failure="" if fault is None else fault.reason)
+        return SourceTopic(topic, failure="" if fault is None else fault.reason)
     overrides: Mapping[str, str] = {
         value.name: value.value
         for value in details.overrides

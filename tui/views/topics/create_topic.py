@@ -59,7 +59,7 @@ class SourceTopic:
     topic: Topic
     overrides: Mapping[str, str] | None = None
     """The topic's config overrides, or None if they could not be read."""
-    _failure: str = ""
+    failure: str = ""
     """The reason why the overrides could not be read, if it is known."""
 
 

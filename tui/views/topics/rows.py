@@ -137,8 +137,8 @@ class TopicRowContext:
     """Whether the cluster has several brokers, so that a topic could have more than one replica."""
     stalls: Stalls | None = None
     mutes_risks: bool = False
-    _stale_brokers: frozenset[int] = frozenset()
-    _shows_changes: bool = False
+    stale_brokers: frozenset[int] = frozenset()
+    shows_changes: bool = False
 
     @staticmethod
     def from_snapshot(snapshot: ClusterSnapshot, problems: ProblemsSnapshot) -> TopicRowContext:
@@ -150,7 +150,7 @@ class TopicRowContext:
             problems=problems,
             has_more_brokers=len(snapshot.brokers) > 1,
             stalls=Stalls.from_snapshot(snapshot),
-            _stale_brokers=brokers_with_stale_sizes(snapshot),
+            stale_brokers=brokers_with_stale_sizes(snapshot),
         )
 
     def has_single_replica_warning(self, name: str) -> bool:
@@ -217,7 +217,7 @@ class TopicRows(NamedRows, ReusableRows):
 
     def __init__(self, index: TopicIndex, look: TopicRowContext) -> None:
         self.index = index
-        self._context: TopicRowContext = look
+        self.context: TopicRowContext = look
 
     @property
     def count(self) -> int:
@@ -227,9 +227,9 @@ class TopicRows(NamedRows, ReusableRows):
         topic = self.index.at(index)
         if topic is None:
             return deleted_topic_row(self.index.name_at(index))
-        return topic_row(topic, self._context)
+        return topic_row(topic, self.context)
 
-    def _item_at(self, index: int) -> Hashable:
+    def item_at(self, index: int) -> Hashable:
         return self.index.at(index) or self.index.name_at(index)
 
     def column_names(self, key: str) -> NameParts:
@@ -241,42 +241,42 @@ class TopicRows(NamedRows, ReusableRows):
         return self.index.row_of(key) if isinstance(key, str) else None
 
 
-def topic_row(topic: Topic, look: TopicRowContext) -> Row:
+def topic_row(topic: Topic, context: TopicRowContext) -> Row:
     """Build the table row for one topic."""
-    shown_rates = look.rates.ordered_by or look.rates.rates
+    shown_rates = context.rates.ordered_by or context.rates.rates
     bytes_on_disk, bytes_in = (
-        look.sizes.get(topic.name),
+        context.sizes.get(topic.name),
         shown_rates.with_lower_bounds.bytes_per_s(topic.name),
     )
     partitions, replication_factor, min_isr, retention_cell = _fixed_cells(topic)
-    health = topic_state_text(topic, look.stalls)
+    health = topic_state_text(topic, context.stalls)
     warning = TextRun("")
-    if look.mutes_risks and health.tone is Tone.WARN and not topic.is_deleting:
+    if context.mutes_risks and health.tone is Tone.WARN and not topic.is_deleting:
         health = muted(health)
-    if look.has_more_brokers and has_no_spare_replica(topic):
+    if context.has_more_brokers and has_no_spare_replica(topic):
         label = SINGLE_REPLICA_LABEL if topic.replication_factor == 1 else _NO_SPARE
-        warning = TextRun(" ▲", Tone.WARN) if look.has_single_replica_warning(topic.name) else warning
+        warning = TextRun(" ▲", Tone.WARN) if context.has_single_replica_warning(topic.name) else warning
         health = TextRun(label) if health == _OK else health
     cells: dict[str, Cell] = {
-        "name": line(TextRun(safe(topic.name), value=topic.name), *_name_suffixes(topic, look)),
+        "name": line(TextRun(safe(topic.name), value=topic.name), *_name_suffixes(topic, context)),
         "partitions": partitions,
         "rf": (replication_factor, warning),
         "min": min_isr,
         # The space separates it from the previous column's number.
         "health": TextRun(f" {health.text}", health.tone),
-        rates.RATE: _rate_cell(topic, look),
-        "bytes": bytes_cell(bytes_in, marks_estimate=bool(look.rates.rates.exact)),
-        "size": TextRun(look.size_unknown, value=None)
+        rates.RATE: _rate_cell(topic, context),
+        "bytes": bytes_cell(bytes_in, marks_estimate=bool(context.rates.rates.exact)),
+        "size": TextRun(context.size_unknown, value=None)
         if bytes_on_disk is None
-        else marked_if_stale(size_cell(bytes_on_disk), has_stale_size(topic, look._stale_brokers)),
+        else marked_if_stale(size_cell(bytes_on_disk), has_stale_size(topic, context.stale_brokers)),
         "day": _daily_growth_cell(bytes_per_day(shown_rates, topic.name)),
         "kept": retention_cell,
-        LAST_WRITE_COLUMN: look.written.cell(
-            topic.name, look.rates.rates.with_lower_bounds.per_s(topic.name)
+        LAST_WRITE_COLUMN: context.written.cell(
+            topic.name, context.rates.rates.with_lower_bounds.per_s(topic.name)
         ),
-        "readers": look.readers.cell(topic),
+        "readers": context.readers.cell(topic),
     }
-    return Row(topic.name, cells_in_order(COLUMNS, cells), marked=topic.name in look.marks)
+    return Row(topic.name, cells_in_order(COLUMNS, cells), marked=topic.name in context.marks)
 
 
 def _rate_cell(topic: Topic, context: TopicRowContext) -> Cell:
@@ -285,7 +285,7 @@ def _rate_cell(topic: Topic, context: TopicRowContext) -> Cell:
     If too few would remain to show the change, the table moves the mark beside the name where it can.
     """
     renderer = context.rates
-    change = (renderer.rates.changes or {}).get(topic.name) if context._shows_changes else None
+    change = (renderer.rates.changes or {}).get(topic.name) if context.shows_changes else None
     if change is None or topic.belongs_to_kafka:
         return renderer.cell(topic.name)
     mark_width = mark_width_within(renderer.spark_width)

@@ -161,7 +161,7 @@ class TopicsView(DetailedTableView):
             readers=readers,
             written=self._last_writes.last_writes,
             mutes_risks=is_outage(snapshot),
-            _shows_changes=True,
+            shows_changes=True,
         )
         return rows.TopicRows(index, context)
 
@@ -557,9 +557,9 @@ class TopicsView(DetailedTableView):
 
     def visible_topics(self) -> Collection[str]:
         """Return the names of the topics in the visible rows."""
-        return set(self._sparkline_topics())
+        return set(self.sparkline_topics())
 
-    def _sparkline_topics(self) -> Collection[str]:
+    def sparkline_topics(self) -> Collection[str]:
         model = self.table.model
         if not isinstance(model, rows.TopicRows):
             return ()

@@ -33,6 +33,5 @@ async def test_link_has_the_current_filter(tails):
         for text, query in ("paid", "?filter=paid"), ("", ""):
             screen_of(ui).set_filter(text)
             assert (
-                location_path(screen_of(ui)._linked_location(ui.app.page_stack.here))
-                == f"/tail/orders{query}"
+                location_path(screen_of(ui).linked_location(ui.app.page_stack.here)) == f"/tail/orders{query}"
             )

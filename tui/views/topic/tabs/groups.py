@@ -21,7 +21,7 @@ class GroupsTab(TopicTab):
     """The tab that lists the groups that consume the topic, with their lag."""
 
     NAME = "groups"
-    _ROWS = Kind.GROUP
+    ROWS = Kind.GROUP
     COLUMNS = rows.COLUMNS
     HAS_FILTER = False
 
@@ -82,5 +82,5 @@ class GroupsTab(TopicTab):
         """Open the page of the selected group."""
         self.context.view.post_message(Navigate(Location(ScreenName.GROUP, str(self.table.cursor_key))))
 
-    def _row_subject(self, key: Hashable) -> Subject:
+    def row_subject(self, key: Hashable) -> Subject:
         return subject_of(Kind.GROUP, key).within(Kind.TOPIC, self.topic_name).searched_by(str(key))

@@ -27,7 +27,7 @@ class HistoryTab(TopicTab):
     """The tab that lists the topic's recent events."""
 
     NAME = "history"
-    _ROWS = Kind.CLUSTER
+    ROWS = Kind.CLUSTER
     COLUMNS = topic_history.COLUMNS
 
     def __init__(self, context: TabContext) -> None:
@@ -100,9 +100,9 @@ class HistoryTab(TopicTab):
             return None
         return model.found[index][0].broker
 
-    def _row_subject(self, key: Hashable) -> Subject:
+    def row_subject(self, key: Hashable) -> Subject:
         if self._rows is None or (index := self._rows.index_of(key)) is None:
-            return super()._row_subject(key)
+            return super().row_subject(key)
         group, number = self._rows.found[index]
         entry = group.entry(number)
         subject = entry_subject(entry).searched_by(

@@ -25,7 +25,7 @@ class PartitionsTab(TopicTab):
     """The tab that lists the topic's partitions with their leaders, replicas and offsets."""
 
     NAME = "partitions"
-    _ROWS = Kind.PARTITION
+    ROWS = Kind.PARTITION
     COLUMNS = topic_partitions.COLUMNS
     HAS_FILTER = False
     CAN_MARK = True
@@ -94,5 +94,5 @@ class PartitionsTab(TopicTab):
         """Return the age of the offsets if they are stale."""
         return age_note("offsets", self.context.details.age_s())
 
-    def _row_subject(self, key: Hashable) -> Subject:
-        return super()._row_subject(key) if key is None else partition_subject((self.topic_name, key))
+    def row_subject(self, key: Hashable) -> Subject:
+        return super().row_subject(key) if key is None else partition_subject((self.topic_name, key))

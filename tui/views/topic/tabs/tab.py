@@ -51,7 +51,7 @@ class TopicTab:
     HAS_FILTER: ClassVar[bool] = True
     """Whether `draw` applies `name_filter` itself. Otherwise, the filter is matched against every cell."""
     CAN_MARK: ClassVar[bool] = False
-    _ROWS: ClassVar[Kind | None] = None
+    ROWS: ClassVar[Kind | None] = None
 
     def __init__(self, context: TabContext) -> None:
         self.context = context
@@ -129,7 +129,7 @@ class TopicTab:
         )
         return f"Topic {safe(self.topic_name)} does not exist{suffix}."
 
-    def _row_subject(self, key: Hashable) -> Subject:
+    def row_subject(self, key: Hashable) -> Subject:
         return NO_SUBJECT.within(Kind.TOPIC, self.topic_name)
 
 
