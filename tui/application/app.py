@@ -305,7 +305,7 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
         """Show the keys of the open prompt, or the words that complete the filter if there are any."""
         if not self.filter_bar.is_open:
             self.key_bar.show(keys.COMMAND_LINE_KEY_HINTS)
-        elif words := " ".join(word for word, _ in self.filter_bar._completions):
+        elif words := " ".join(word for word, _ in self.filter_bar.completions):
             room = max(len(" …"), self.size.width - len("tab "))
             self.key_bar.show((("tab", shorten(words, room, placeholder=" …", break_on_hyphens=False)),))
         else:
@@ -368,7 +368,7 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
         if not self._is_leaving:  # Otherwise the next screen or the exit reports them.
             show_interruptions(self)
         if self.state.memory.poll():
-            self.command_bar._prepend_history(self.state.memory.commands)
+            self.command_bar.prepend_history(self.state.memory.commands)
             self.show_all()
         has_lock_changed = self.state.settings.may_change is not self._may_change
         if has_lock_changed:

@@ -110,7 +110,7 @@ def _count_segment(count: Line, *, is_kept: bool, yields_to_name: bool) -> Statu
         return (TextRun(f"{ratio} up" if len(f"{ratio} up") <= width else ratio, count[0].tone),)
 
     rank, drop_rank = (2, 1) if yields_to_name else (1, 0)
-    return StatusSegment(count, rank, grow_right=True, shorten=shorten, _drop_rank=drop_rank)
+    return StatusSegment(count, rank, grow_right=True, shorten=shorten, drop_rank=drop_rank)
 
 
 def _identity_segments(context: HeaderContext, *, keeps_name: bool) -> list[StatusSegment]:
@@ -137,7 +137,7 @@ def _controller_segment(controller: int, *, is_kept: bool) -> StatusSegment:
     """Return the active controller. If it `is_kept`, it outlasts the rate, and shrinks to its symbol first."""
     whole, short = (_muted_line(f"{label} {controller}") for label in ("controller", CONTROLLER_SYMBOL))
     if is_kept:
-        return StatusSegment(whole, rank=3, grow_right=True, shorten=lambda _: short, _drop_rank=1)
+        return StatusSegment(whole, rank=3, grow_right=True, shorten=lambda _: short, drop_rank=1)
     return StatusSegment(whole, rank=5, grow_right=True)
 
 

@@ -58,7 +58,7 @@ class TabbedView(TableScreen):
         """Switch to another resource, and reset the active tab, the filter and all tables."""
         self.subject, self.tab, self.name_filter = subject, next(iter(self.tables)), NameFilter()
         for table in self.tables.values():
-            table._clear()
+            table.clear()
 
     def show_location(self, place: Location) -> None:
         """Show the location's resource, and activate the tab named by its `aspect` if there is one."""

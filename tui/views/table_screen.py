@@ -359,7 +359,7 @@ class TableScreen(View):
         if self._is_restoring_sort:  # The saved order can load after the user has chosen a row.
             self.active_table.stay_on_top()
         else:
-            self.active_table._return_to_top()
+            self.active_table.return_to_top()
         self._restored_sorts.pop(self.active_table, None)
         if (table := self._saved_table_name) is not None:
             self.state.memory.note_sort(table, self._chosen_sort)

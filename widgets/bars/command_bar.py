@@ -149,7 +149,7 @@ class CommandBar(PromptBar):
         """Hide the list of completions once the text and its cursor need more than their half of the bar."""
         self._note.display = text_width(self.PROMPT + self.text) + 2 <= self.screen.size.width // 2
 
-    def _prepend_history(self, commands: Iterable[str]) -> None:
+    def prepend_history(self, commands: Iterable[str]) -> None:
         """Insert commands, oldest first, before those that were entered here."""
         earlier = [command for command in commands if command not in self._history]
         self._history[:0] = earlier

@@ -78,7 +78,7 @@ class FilterBar(PromptBar):
             self.post_message(self.FilterChanged(self, self._opened_with))
 
     @property
-    def _completions(self) -> Sequence[tuple[str, str]]:
+    def completions(self) -> Sequence[tuple[str, str]]:
         """Return the completions, beginning with the one that tab fills in next."""
         if self._cycled and self._cycled[-1][1] == self.text:
             return self._cycled
@@ -86,7 +86,7 @@ class FilterBar(PromptBar):
         return [(word, text) for word, text in found if text != self.text]
 
     def _action_complete(self) -> None:
-        if not (completions := self._completions):
+        if not (completions := self.completions):
             raise SkipAction
         self._cycled = (*completions[1:], completions[0])
         self._input.put(completions[0][1])

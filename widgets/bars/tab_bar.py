@@ -87,8 +87,10 @@ def _folded_layouts(tabs: Sequence[Tab], current: str | None) -> Iterator[tuple[
         kept = [tab for tab in others if tab not in folded]
         is_tail = len(folded) > 1 and folded == others[-len(folded) :]
         badges = [tab.news for tab in folded if tab.news is not None]
-        news = max(badges, key=lambda badge: badge.tone is Tone.BAD, default=None)
-        entry = replace(more, key=f"{folded[0].key}-{folded[-1].key}" if is_tail else more.key, news=news)
+        worst_badge = max(badges, key=lambda badge: badge.tone is Tone.BAD, default=None)
+        entry = replace(
+            more, key=f"{folded[0].key}-{folded[-1].key}" if is_tail else more.key, news=worst_badge
+        )
         yield tuple(_format_tab(tab, tab.name == current, _TIGHT) for tab in (*kept, entry))
 
 

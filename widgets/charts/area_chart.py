@@ -11,7 +11,7 @@ from typing import Final
 from ktui._frozen import frozen
 from ktui._lower_bound import LowerBound
 from ktui._past_rate import PastEstimate, PastRate, of_same_kind
-from ktui._widgets.charts.chart_axes import _value_axis_labels, time_ticks, to_datetime, value_axis_ticks
+from ktui._widgets.charts.chart_axes import time_ticks, to_datetime, value_axis_labels, value_axis_ticks
 from ktui._widgets.charts.marks import ChartEvent, EventLabels, markers_between, overlay_markers, place_labels
 from ktui._widgets.charts.sparklines import Glyphs
 from ktui._widgets.text.cells import Align, Line, TextRun, Tone
@@ -73,7 +73,7 @@ def area_chart(data: AreaData, width: int, height: int, glyphs: Glyphs = Glyphs.
     rows = height - 1
     highest, outliers = _clip_outliers(data)
     scale = value_axis_ticks(0.0, highest, max(2, rows // ROWS_PER_SCALE_MARK + 1))
-    scale_labels = dict(zip(scale, _value_axis_labels(scale, data.number), strict=True))
+    scale_labels = dict(zip(scale, value_axis_labels(scale, data.number), strict=True))
     label_width = max(map(text_width, scale_labels.values())) + 1
     cells = width - label_width
     if rows < 1 or cells < CELLS_PER_TIME:

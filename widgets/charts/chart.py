@@ -117,9 +117,9 @@ class Chart(Widget):
     def export_svg(self) -> str:
         """Return the displayed chart as an SVG document in the theme's colours."""
         foreground, background = DEFAULT_EXPORT_COLOURS[self.app.current_theme.dark]
-        picture = self._plot_at_size(self.size or DEFAULT_SIZE)
+        rendered = self._plot_at_size(self.size or DEFAULT_SIZE)
         return svg_text(
-            picture,
+            rendered,
             lambda piece_ink: _css_colour(self._ink_style(piece_ink).color, foreground),
             background=_css_colour(self.rich_style.bgcolor, background),
         )
@@ -193,14 +193,14 @@ def _css_colour(colour: Color | None, fallback: str) -> str:
 
 
 # SVG export
-def svg_text(picture: RenderedChart, colour: Callable[[Ink], str], *, background: str) -> str:
+def svg_text(rendered: RenderedChart, colour: Callable[[Ink], str], *, background: str) -> str:
     """Return a rendered chart as a self-contained SVG document.
 
     `colour` maps each ink to a CSS colour.
     """
-    width = picture.width * CELL_WIDTH + 2 * MARGIN
-    height = len(picture.lines) * LINE_HEIGHT + 2 * MARGIN
-    texts = "\n".join(_svg_text_elements(picture, colour))
+    width = rendered.width * CELL_WIDTH + 2 * MARGIN
+    height = len(rendered.lines) * LINE_HEIGHT + 2 * MARGIN
+    texts = "\n".join(_svg_text_elements(rendered, colour))
     return (
         f'<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 {width:g} {height:g}"'
         f' width="{width:g}" height="{height:g}">\n'

@@ -58,7 +58,7 @@ def value_axis_ticks(lowest: float, highest: float, most: int) -> tuple[float, .
     return tuple(mark * step for mark in range(floor(low / step), ceil(high / step) + 1))
 
 
-def _value_axis_labels(marks: Sequence[float], number: Callable[[float], str]) -> list[str]:
+def value_axis_labels(marks: Sequence[float], number: Callable[[float], str]) -> list[str]:
     """Format tick values with `number`, or with more digits if it would give two ticks the same label."""
     labels = [number(mark) for mark in marks]
     return labels if len(set(labels)) == len(labels) else [short_number(mark) for mark in marks]

@@ -33,18 +33,18 @@ class ChartSeries:
     _: KW_ONLY
     joined_s: float = inf
 
-    def stretches(self, start: float, end: float) -> Iterator[Stretch]:
+    def segments(self, start: float, end: float) -> Iterator[Stretch]:
         """Yield the samples from `start` to `end`, split at gaps."""
-        stretch: Stretch = []
+        segment: Stretch = []
         for time, value in zip(self.times, self.values, strict=False):
             is_gap = value is None or not isfinite(value)
-            if stretch and (is_gap or time - stretch[-1][0] > self.joined_s):
-                yield stretch
-                stretch = []
+            if segment and (is_gap or time - segment[-1][0] > self.joined_s):
+                yield segment
+                segment = []
             if value is not None and not is_gap and start <= time <= end:
-                stretch.append((time, value))
-        if stretch:
-            yield stretch
+                segment.append((time, value))
+        if segment:
+            yield segment
 
     @property
     def newest(self) -> float | None:

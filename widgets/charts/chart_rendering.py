@@ -12,9 +12,9 @@ from ktui._frozen import frozen
 from ktui._lower_bound import LowerBound
 from ktui._widgets.charts.chart_axes import (
     AxisTick,
-    _value_axis_labels,
     time_range_labels,
     time_ticks,
+    value_axis_labels,
     value_axis_ticks,
 )
 from ktui._widgets.charts.chart_data import ChartData, Stretch
@@ -91,7 +91,7 @@ def _chart_lines(data: ChartData, width: int, height: int, glyphs: Glyphs) -> tu
     start, end = span
     # The axis starts up to one column before the span, and the curve enters from earlier still.
     earlier = start - (end - start) * EARLIER_COLUMNS / width
-    shown = [list(series.stretches(earlier, end)) for series in data.series]
+    shown = [list(series.segments(earlier, end)) for series in data.series]
     if not any(shown):
         return _message_lines(data, data.empty_text, width, height)
     head = [
@@ -245,10 +245,10 @@ def _with_verticals(
 
 def _value_ticks(data: ChartData, shown: Sequence[Sequence[Stretch]], height: int) -> list[AxisTick]:
     """Return labelled y-axis ticks that span all the visible samples."""
-    values = [float(value) for stretches in shown for stretch in stretches for _, value in stretch]
+    values = [float(value) for segments in shown for segment in segments for _, value in segment]
     max_ticks = max(2, (height - AXIS_LINES) // ROWS_PER_MARK + 1)
     marks = value_axis_ticks(min(values), max(values), max_ticks)
-    return list(map(AxisTick, marks, _value_axis_labels(marks, data.number)))
+    return list(map(AxisTick, marks, value_axis_labels(marks, data.number)))
 
 
 def _column_aligned_span(start: float, end: float, columns: int) -> tuple[float, float]:
@@ -279,13 +279,13 @@ def _build_curves(shown: Sequence[Sequence[Stretch]], start: float, column_s: fl
     Times are relative to the start of the axis, so that neighbouring points do not lose precision.
     """
     curves, count = [], len(shown)
-    for number, stretches in enumerate(shown):
-        thinned = [_downsample(stretch, column_s) for stretch in stretches]
-        points = [point for stretch in thinned for point in stretch]
+    for number, segments in enumerate(shown):
+        thinned = [_downsample(segment, column_s) for segment in segments]
+        points = [point for segment in thinned for point in segment]
         letters = _letter_positions(points, CELLS_PER_LETTER * column_s, number / count) if count > 1 else []
         curves.append(
             Curve(
-                [_relative_to(stretch, start) for stretch in thinned],
+                [_relative_to(segment, start) for segment in thinned],
                 series_letter(number, count),
                 _relative_to(letters, start),
             )

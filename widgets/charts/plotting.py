@@ -128,23 +128,23 @@ def _draw_curve(plotext: Any, curve: Curve, number: int, glyphs: Glyphs) -> None
     )
     symbols: dict[type, str] = {PastRate: past, PastEstimate: shaded, LowerBound: shaded}
     parts: dict[str, list[list[tuple[float, float]]]] = {past: [], live: [], shaded: []}
-    for stretch in curve.stretches:
-        for symbol, points in groupby(stretch, lambda point: symbols.get(type(point[1]), live)):
+    for segment in curve.stretches:
+        for symbol, points in groupby(segment, lambda point: symbols.get(type(point[1]), live)):
             parts[symbol].append([(x, float(y)) for x, y in points])
-    for symbol, stretches in parts.items():
-        _draw_segments(plotext, stretches, _marker(plotext, symbol, number))
+    for symbol, segments in parts.items():
+        _draw_segments(plotext, segments, _marker(plotext, symbol, number))
 
 
 def _draw_segments(plotext: Any, segments: Sequence[Sequence[tuple[float, float]]], marker: Any) -> None:
     """Draw a line through each stretch, leaving gaps between them."""
-    points = [point for stretch in segments for point in stretch]
+    points = [point for segment in segments for point in segment]
     if not points:
         return
     signal = plotext.figure.signal([x for x, _ in points], [y for _, y in points], marker=marker).lines()
-    stretch_start = 0
-    for stretch in segments:
-        signal.line(stretch_start, False)
-        stretch_start += len(stretch)
+    segment_start = 0
+    for segment in segments:
+        signal.line(segment_start, False)
+        segment_start += len(segment)
     plotext.figure.draw(signal)
 
 

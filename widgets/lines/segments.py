@@ -26,7 +26,7 @@ class StatusSegment:
     grow_right: bool = False
     shorten: Callable[[int], Line] | None = field(default=None, compare=False, repr=False)
     """A function that fits the segment in fewer cells, as far as it can. It replaces dropping the segment."""
-    _drop_rank: int = 0
+    drop_rank: int = 0
     """The rank at which a shortened segment is dropped after all. It must be lower than `rank`, and 0 means never."""
 
 
@@ -58,7 +58,7 @@ def _fitting(segments: Sequence[StatusSegment], width: int) -> list[StatusSegmen
         kept[index] = whole if room >= cell_width(whole.runs) else replace(whole, runs=shorten(room))
 
     steps = [(segment.rank, index) for index, segment in kept.items()]
-    steps += [(segment._drop_rank, index) for index, segment in kept.items() if segment._drop_rank]
+    steps += [(segment.drop_rank, index) for index, segment in kept.items() if segment.drop_rank]
     for rank, index in sorted(steps, reverse=True):
         if spare() >= 0:
             break

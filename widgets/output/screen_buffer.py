@@ -51,22 +51,22 @@ class CellRow:
 
     def write(self, start: int, text: str, look: CellStyle) -> int:
         """Write text at column `start`, clipped to the row, and return the column after it."""
-        cells, looks = _styled_cells(text, look)
+        cells, styles = _styled_cells(text, look)
         end = min(start + len(cells), len(self.characters))
         if end <= start:
             return start
         # As in a terminal, half of a double-width character becomes a space.
         if end - start < len(cells) and cells[end - start] == "":
-            cells, looks = (
+            cells, styles = (
                 (*cells[: end - start - 1], " "),
-                (*looks[: end - start - 1], style_for_space(look)),
+                (*styles[: end - start - 1], style_for_space(look)),
             )
         if start and self.characters[start] == "":
             self.characters[start - 1] = " "
         if end < len(self.characters) and self.characters[end] == "":
             self.characters[end] = " "
         self.characters[start:end] = cells[: end - start]
-        self.looks[start:end] = looks[: end - start]
+        self.looks[start:end] = styles[: end - start]
         return end
 
     def copy_from(self, other: CellRow) -> None:
@@ -75,13 +75,13 @@ class CellRow:
         self.looks[:] = other.looks
 
 
-def diff_row(shown: CellRow, wanted: CellRow, row: int, look: CellStyle) -> tuple[str, CellStyle]:
+def diff_row(shown: CellRow, wanted: CellRow, row: int, style: CellStyle) -> tuple[str, CellStyle]:
     """Return the output that turns row `shown` into `wanted`, and the terminal's style afterwards.
 
-    `row` is the row number, and `look` is the terminal's current style.
+    `row` is the row number, and `style` is the terminal's current style.
     """
     if shown.characters == wanted.characters and shown.looks == wanted.looks:
-        return "", look
+        return "", style
     output: list[str] = []
     is_single_width = _is_single_width(shown) and _is_single_width(wanted)
     spans = _changed_spans(shown, wanted) if is_single_width else ((0, len(wanted.characters)),)
@@ -94,9 +94,9 @@ def diff_row(shown: CellRow, wanted: CellRow, row: int, look: CellStyle) -> tupl
                 output.append(f"\x1b[{column + 1}G")
                 may_have_drifted = False
             may_have_drifted |= not is_single_width and not _SINGLE_WIDTH.fullmatch(character)
-            escape, look = style_transition(look, wanted.looks[column])
+            escape, style = style_transition(style, wanted.looks[column])
             output.append(escape + character)
-    return "".join(output), look
+    return "".join(output), style
 
 
 def _is_single_width(row: CellRow) -> bool:
@@ -120,11 +120,11 @@ def _changed_spans(shown: CellRow, wanted: CellRow) -> Iterator[tuple[int, int]]
 
 
 @lru_cache(maxsize=512)
-def _styled_cells(text: str, look: CellStyle) -> tuple[tuple[str, ...], tuple[CellStyle, ...]]:
+def _styled_cells(text: str, style: CellStyle) -> tuple[tuple[str, ...], tuple[CellStyle, ...]]:
     """Return the character and the style of each cell. Most of a changed line was also in the previous frame."""
     cells = tuple(text if _SINGLE_WIDTH.fullmatch(text) else _split_into_cells(text))
-    blank = style_for_space(look)
-    return cells, tuple([blank if cell == " " else look for cell in cells])
+    blank = style_for_space(style)
+    return cells, tuple([blank if cell == " " else style for cell in cells])
 
 
 def _split_into_cells(text: str) -> list[str]:

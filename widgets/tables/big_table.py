@@ -259,11 +259,11 @@ class BigTable(ScrollView, can_focus=True, inherit_bindings=False):
         """Keep a cursor that is on the first row there when the next model is shown, instead of following its row."""
         self._stays_on_top = True
 
-    def _return_to_top(self) -> None:
+    def return_to_top(self) -> None:
         """Show the next model from its first row. A lower cursor follows its row only if that is then visible."""
         self._stays_on_top, self._returns_to_top = True, self._index > 0
 
-    def _clear(self) -> None:
+    def clear(self) -> None:
         """Remove the rows and the marks, and forget the cursor, which otherwise returns to a row with its key."""
         self.marks = frozenset()
         self.show(EMPTY_MODEL)

@@ -88,7 +88,7 @@ class TablePainter:
         """Render a row, highlighted if `cursor` is set."""
         pieces: list[Piece] = []
         for cell in sized_cells(row, self.column_layout(width), width, is_selected=cursor, names=self._names):
-            key = (cell, row.tone, cursor, self._styles._revision)
+            key = (cell, row.tone, cursor, self._styles.revision)
             if (styled := self._cells.get(key)) is None:
                 if len(self._cells) >= MAX_CACHED_CELLS:
                     self._cells.clear()

@@ -97,14 +97,14 @@ class ToneStyles:
         self._widget = widget
         self._styles: dict[Tone, Style] = {}
         self._selected_styles: dict[Tone, Style] = {}
-        self._revision = 0
+        self.revision = 0
         """A number that changes whenever the styles may have, for the keys of caches that hold styled text."""
 
     def invalidate(self) -> None:
         """Clear the cache, and refresh the widget if any style that it used has changed."""
         before, self._styles = self._styles, {}
         self._selected_styles.clear()
-        self._revision += 1
+        self.revision += 1
         if any(self[tone] != style for tone, style in before.items()):
             self._widget.refresh()
 

@@ -6,10 +6,10 @@ from zoneinfo import ZoneInfo
 import pytest
 
 from ktui._widgets.charts.chart_axes import (
-    _value_axis_labels,
     short_number,
     time_range_labels,
     time_ticks,
+    value_axis_labels,
     value_axis_ticks,
 )
 
@@ -127,4 +127,4 @@ def test_chart_local_time_uses_the_time_zone_of_the_process() -> None:
     ("marks", "labels"), [((0, 0.01, 0.02), ["0", "0.01", "0.02"]), ((0, 0.5, 1), ["0.0", "0.5", "1.0"])]
 )
 def test_y_axis_uses_extra_decimal_places_only_to_avoid_duplicate_labels(marks, labels):
-    assert _value_axis_labels(marks, "{:.1f}".format) == labels
+    assert value_axis_labels(marks, "{:.1f}".format) == labels
