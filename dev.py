@@ -334,6 +334,9 @@ def command_lint(arguments: list[str]) -> None:
     """Check lint rules and formatting with ruff"""
     with locked_venv():
         run_check("ruff found problems", VENV / "bin" / "ruff", "check", *arguments)
+        # Only through the links does ruff see that `ktui._adapters` is no foreign package.
+        private_imports = ("check", "--preview", "--select=PLC2701", *(f"{link}/" for link in LINKS))
+        run_check("the source imports a library's private name", VENV / "bin" / "ruff", *private_imports)
         run_check(
             "some files are not formatted (run dev.py format)",
             VENV / "bin" / "ruff",

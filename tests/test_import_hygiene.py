@@ -46,7 +46,7 @@ def let_tasks_start():
     for _ in range(5):
         feed.submit(lambda cluster: asyncio.sleep(0)).result()
 feed = Feed(target_from_addresses(sys.argv[1], None, None))
-with feed._metadata_first():
+with feed.metadata_first():
     let_tasks_start()
 """
 OTHER_CHECKS = tuple(

@@ -55,7 +55,8 @@ async def commit_partial_offsets(servers: str, reader: SampleConsumer) -> None:
     consumer = _create_consumer(servers, reader)
     await consumer.start()
     try:
-        await consumer._client.set_topics({reader.topic})
+        # aiokafka has no public way to load the metadata of a topic without subscribing to it.
+        await consumer._client.set_topics({reader.topic})  # noqa: SLF001
         partitions = [
             TopicPartition(reader.topic, index) for index in consumer.partitions_for_topic(reader.topic)
         ]

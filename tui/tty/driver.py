@@ -15,8 +15,8 @@ from select import select
 from threading import Event
 from typing import Any, Final
 
-from textual._time import get_time
-from textual._xterm_parser import XTermParser
+from textual._time import get_time  # noqa: PLC2701 (the parser's deadlines use this clock)
+from textual._xterm_parser import XTermParser  # noqa: PLC2701 (Textual has no public input parser)
 from textual.app import App
 from textual.drivers.linux_driver import LinuxDriver
 from textual.events import Paste

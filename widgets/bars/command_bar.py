@@ -137,7 +137,7 @@ class CommandBar(PromptBar):
         self._completions = self._suggest(text)
         self._completion_index = -1
         # A suggester would compute the completions again, in a worker, and cost a second frame.
-        self._input._suggestion = next(
+        self._input._suggestion = next(  # noqa: SLF001
             (each for each in self._completions if text and each.startswith(text)), ""
         )
         shown = self._completions[:MAX_LISTED_COMPLETIONS]

@@ -5,7 +5,8 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping, Sequence
 from typing import cast
 
-from textual._compositor import Compositor
+# Textual has no public way to change how a frame is composed.
+from textual._compositor import Compositor  # noqa: PLC2701
 from textual.geometry import Region
 from textual.strip import Strip
 

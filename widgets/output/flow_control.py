@@ -13,7 +13,9 @@ from typing import Final, NamedTuple, TypeVar
 from rich.color import ColorSystem
 from rich.console import COLOR_SYSTEMS, RenderableType
 from textual import events, on
-from textual._compositor import Compositor, CompositorUpdate, LayoutUpdate
+
+# Textual has no public way to change how a frame is composed.
+from textual._compositor import Compositor, CompositorUpdate, LayoutUpdate  # noqa: PLC2701
 from textual.app import App
 from textual.dom import DOMNode
 from textual.driver import Driver
@@ -138,7 +140,8 @@ class FlowControlledApp(App[Result]):
 
     def _register_child(self, parent: DOMNode, child: Widget, before: int | None, after: int | None) -> None:
         if isinstance(child, Screen) and type(getattr(child, "_compositor", None)) is Compositor:
-            child._compositor = CullingCompositor()
+            # Textual has no option for another compositor.
+            child._compositor = CullingCompositor()  # noqa: SLF001
         super()._register_child(parent, child, before, after)
 
     def _display(self, screen: Screen[object], renderable: RenderableType | None) -> None:

@@ -13,7 +13,9 @@ from typing import Final
 from rich.cells import cell_len
 from rich.color import ColorSystem
 from rich.console import Console
-from textual._compositor import ChopsUpdate, CompositorUpdate, LayoutUpdate
+
+# Textual has no public way to change how a frame is composed.
+from textual._compositor import ChopsUpdate, CompositorUpdate, LayoutUpdate  # noqa: PLC2701
 from textual.geometry import Size
 from textual.strip import Strip
 

@@ -128,6 +128,7 @@ class ToneStyles:
         part = DOMNode(classes=name)
         if not hasattr(part, "_attach"):
             return self._widget.styles  # Textual's internals changed: stay readable, without tones.
-        part._attach(self._widget)
+        # Textual resolves the styles of a node only once it has a parent.
+        part._attach(self._widget)  # noqa: SLF001
         self._widget.app.stylesheet.apply(part, animate=False)
         return part.styles

@@ -31,7 +31,8 @@ def format_dead_letter_count(count: int) -> str:
 def plan_facts(change: SendBack, choice: SendBackSelection) -> Iterator[str]:
     """Yield the plan lines that describe what is sent and how."""
     for name, count in choice.by_target.most_common():
-        yield f"Sends {format_dead_letter_count(count)} from {change.topic} to {name}, with the failure headers removed."
+        records = format_dead_letter_count(count)
+        yield f"Sends {records} from {change.topic} to {name}, with the failure headers removed."
     if choice.sent_before:
         yield f"Not included: {describe_already_sent(change, choice)}"
     yield from _uncompared_notes(choice.comparison)
@@ -147,7 +148,8 @@ def _content_warnings(choice: SendBackSelection) -> Iterator[str]:
             found = f"Dead letter {position} differs from the original record ({', '.join(comparison.parts)})"
         else:
             found = (
-                f"{format_dead_letter_count(comparison.different)} differ from the original records ({parts}; for example "
+                f"{format_dead_letter_count(comparison.different)} differ from the original records "
+                f"({parts}; for example "
                 f"{position})"
             )
         yield f"{found}. ktui sends the dead letter's content, not the original's."

@@ -310,8 +310,8 @@ def reject_active_group(there: CurrentGroup, not_done: str) -> None:
     consumers = "the consumer" if len(description.members) == 1 else "the consumers"
     raise kafka_error(
         ErrorCode.NON_EMPTY_GROUP,
-        f"{not_done}: the group {activity}. Stop {consumers} first, because offsets can only be changed while the group "
-        "is inactive. A consumer that was killed remains a member until its session times out.",
+        f"{not_done}: the group {activity}. Stop {consumers} first, because offsets can only be changed while the "
+        "group is inactive. A consumer that was killed remains a member until its session times out.",
     )
 
 

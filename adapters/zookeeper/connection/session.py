@@ -134,9 +134,8 @@ class _TrackingConnectionHandler(ConnectionHandler):  # type: ignore[misc]
         on_change: Callable[[str], None],
         sasl: ZkSasl | None,
     ) -> None:
-        super().__init__(
-            client, client._conn_retry.copy(), logger=client.logger, sasl_options=sasl and _sasl_options(sasl)
-        )
+        retry = client._conn_retry.copy()  # noqa: SLF001 (kazoo gives its own handler the same policy)
+        super().__init__(client, retry, logger=client.logger, sasl_options=sasl and _sasl_options(sasl))
         self._attempts = attempts
         self._on_change = on_change
 
@@ -184,7 +183,9 @@ class _TrackingConnectionHandler(ConnectionHandler):  # type: ignore[misc]
             raise
         except (ConnectionDropped, OSError) as error:
             self._attempts.failed(_underlying_error(error))
-            if self.client._session_id and self._attempts.are_refused(self.client._session_timeout / 1000):
+            # kazoo reports neither of these publicly while it is disconnected.
+            session_id, timeout_ms = self.client._session_id, self.client._session_timeout  # noqa: SLF001
+            if session_id and self._attempts.are_refused(timeout_ms / 1000):
                 raise SessionExpiredError("no server accepted the session on reconnect") from error
             raise
         self._attempts.succeeded((hostip, port), host)
@@ -217,7 +218,8 @@ def _create_client(
         command_retry=KazooRetry(sleep_func=threads.sleep_func),
         auth_data=[("digest", config.digest.reveal())] if config.digest else None,
     )
-    client._connection = _TrackingConnectionHandler(client, attempts, on_change, config.sasl)
+    # kazoo has no option for another connection handler.
+    client._connection = _TrackingConnectionHandler(client, attempts, on_change, config.sasl)  # noqa: SLF001
     return client
 
 
@@ -393,7 +395,8 @@ class KazooSession(ZNodeReader):
             raise AssertionError(f"{request!r} is not a read-only request")
         future: asyncio.Future[Any] = self._loop.create_future()
         self._pending_requests[future] = time.monotonic()
-        self._client._call(
+        # kazoo's public methods cannot send a request that ktui has encoded itself.
+        self._client._call(  # noqa: SLF001
             request, LoopAsyncResult(self._loop, partial(self._complete_request, future, request))
         )
         return future

@@ -193,7 +193,7 @@ def test_no_tunnel_process_outlives_a_killed_ktui(tmp_path: Path) -> None:
         from ktui._adapters.tunnels.parse import parse_via
         route = parse_via("sh -c 'trap : HUP; sleep 1000.75 & echo $!; wait' {host} {port}")
         sockets = [route.open(Address("a", 1), 5) for _ in range(2)]
-        print(*(sock.recv(20).decode().strip() for sock in sockets), ProcessWatchdog.instance().folder, flush=True)
+        print(*(sock.recv(20).decode().strip() for sock in sockets), ProcessWatchdog.instance().directory, flush=True)
         time.sleep(1000)
     """)
     with subprocess.Popen([sys.executable, "-c", script], stdout=subprocess.PIPE, text=True) as process:

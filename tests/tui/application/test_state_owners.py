@@ -126,7 +126,7 @@ async def test_pin_and_stop_keys_act_on_the_tail_in_view(tails, steps, topics, i
         await publish_tail(ui, tails.last)
         await perform(ui, steps)
         assert [tail.spec.topic for tail in reading(tails)] == topics
-        assert ui.app.state._tail.is_pinned is is_pinned
+        assert ui.app.state.tail.is_pinned is is_pinned
     assert not reading(tails)
 
 
