@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from dataclasses import replace
+from dataclasses import field, replace
 from typing import Final
 
 from ktui._adapters.client.connections.config import is_production
@@ -57,7 +57,7 @@ class HeaderContext:
     verdict: HealthIndicator = CONNECTING
     rates: RatesSnapshot = EMPTY_RATES
     problems: Sequence[Problem] = ()
-    skips_safeguards: bool = False
+    skips_safeguards: bool = field(default=False, kw_only=True)
     width: int = 0
     """The width of the header, or 0 if it is unknown."""
 

@@ -88,7 +88,7 @@ class PartitionCursor:
     """Whether the log has lost its end since reading began."""
     seen: int = 0
     """The number of records scanned since `start`."""
-    probed: RecordSet | None = None
+    probed: RecordSet | None = field(default=None, kw_only=True)
     """The records that a probe for gaps has just fetched from the start, so that the reader need not fetch them."""
     end_withheld_at: tuple[int, int | None] | None = None
     """The leader epoch and high watermark at which the leader last withheld the end. `first_end` is None meanwhile."""
