@@ -22,6 +22,18 @@ def _added(old: object, new: object) -> bool:
     return old is ABSENT
 
 
+def _same_but_numbers(old: object, new: object) -> bool:
+    return re.sub(r"\d+", "", str(old)) == re.sub(r"\d+", "", str(new))
+
+
+def _extended(old: object, new: object) -> bool:
+    return str(new).startswith(str(old))
+
+
+def _min_isr_warning_removed(old: object, new: object) -> bool:
+    return new is ABSENT and str(old).startswith("min.insync.replicas")
+
+
 class Expected(NamedTuple):
     command: str
     """A regular expression for the start of the command."""
@@ -44,6 +56,8 @@ class Expected(NamedTuple):
 EXPECTED: Final = (
     Expected("", "taken_at|since|behind_s|age_s|caught_up_age_s", "Depends on the time of the run"),
     Expected("group history", "until|lag.at", "The time range ends at the time of the run"),
+    Expected("group (history|reset|delete)", "doubts|warnings", "The text has an age", _same_but_numbers),
+    Expected("partition reassign", "rollback_file", "Each run names a file of its own"),
     Expected(
         "status|quorum",
         "high_watermark|log_end_offset|(voters|observers).lag(_records)?",
@@ -60,6 +74,11 @@ EXPECTED: Final = (
     Expected("tail", "notes|gaps.message", "The advice on keys was reworded", until="0.5.0"),
     Expected(
         "tail", "notes", "A search shows the stored keys that explain its result", _added, until="0.5.0"
+    ),
+    Expected("tail", "notes", "The advice on hexadecimal keys was reworded", until="0.6.0"),
+    Expected("group why", "causes.evidence", "It says when the offset last moved", _extended, until="0.6.0"),
+    Expected(
+        "config delete", "warnings", "A value that stays the same has no risk", _min_isr_warning_removed, "0.6.0"
     ),
 )
 
