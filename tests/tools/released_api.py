@@ -115,9 +115,11 @@ def broken(recorded: dict[str, Signature | None]) -> list[str]:
 
 
 def find(name: str) -> list[str]:
-    """Return the released paths that contain a name, which may be qualified with its class or module."""
-    dotted = f".{name}.".replace(":", ".")
-    return [path for path in load() if dotted in f".{path}.".replace(":", ".")]
+    """Return the released paths and parameters with a name, which may be qualified with its class or module."""
+    dotted, api = f".{name}.".replace(":", "."), load()
+    paths = [path for path in api if dotted in f".{path}.".replace(":", ".")]
+    signatures = ((path, each["positional"] + each["keyword"]) for path, each in api.items() if each)
+    return paths + [f"{path}({name})" for path, parameters in signatures if name in parameters]
 
 
 def main(command: str, name: str = "") -> None:
