@@ -14,6 +14,7 @@ import pytest
 from tests.support.repository import commit
 from tests.support.shards import SHARDS
 from tests.support.skips import NOT_APPLICABLE
+from tests.tools.ktui_at import ROOT
 from tests.tools.release_check.checks import Check, release_checks
 from tests.tools.release_check.gate import Gate
 from tests.tools.release_check.record import RECORD, GateError, Result, read_attempts
@@ -26,7 +27,7 @@ pytestmark = pytest.mark.skipif(shutil.which("git") is None, reason="git is not 
 def root(tmp_path, monkeypatch):
     for name in [each for each in os.environ if each.startswith(("KTUI_TEST_", "PYTEST_ADDOPTS"))]:
         monkeypatch.delenv(name)
-    commit(tmp_path, {".gitignore": "/.release-check/", "tests/code": ""})
+    commit(tmp_path, {".gitignore": (ROOT / ".gitignore").read_text(), "tests/code": ""})
     return tmp_path
 
 
@@ -45,12 +46,18 @@ def results(root):
 
 def test_gate_has_every_shard():
     assert list(release_checks()) == ["ci", "bench", *SHARDS]
+    assert release_checks()["released"].command[-2:] == ("--shard", "released")
+
+
+def test_gate_resumes_from_a_record_that_git_ignores(root):
+    gate_of(root, first="true", second="true").run(["first"], lambda text: None)
+    assert subprocess.check_output(["git", "status", "--porcelain"], cwd=root) == b""
+    assert gate_of(root, first="true", second="true").due() == ["second"]
 
 
 def test_failed_check_is_rerun_only_after_a_fix_and_older_passes_are_marked(root):
     gate = gate_of(root, first="test -e fix", second="true")
     resume(gate)
-    commit(root, {RECORD: (root / RECORD).read_text()})
     assert (gate.due(), gate.is_green()) == ([], False)
     commit(root, {"fix": ""})
     resume(gate)
@@ -65,7 +72,8 @@ def test_pass_from_a_machine_with_a_fast_clock_does_not_hide_a_failure_on_newer_
     gate = gate_of(root, only="test ! -e fault")
     resume(gate)
     (passed,) = read_attempts(root)
-    commit(root, {"fault": "", RECORD: (root / RECORD).read_text().replace(passed.started, "2999-01-01")})
+    (root / RECORD).write_text((root / RECORD).read_text().replace(passed.started, "2999-01-01"))
+    commit(root, {"fault": ""})
     gate.run(["only"], lambda text: None)
     assert gate.statuses()["only"].latest.result is Result.FAILED
 

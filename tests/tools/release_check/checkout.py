@@ -1,14 +1,11 @@
-"""What git knows about the code under test. The record itself never counts as a change."""
+"""What git knows about the code under test."""
 
 from __future__ import annotations
 
 import subprocess
 from pathlib import Path
-from typing import Final
 
-from tests.tools.release_check.record import RECORD, GateError
-
-_CODE: Final = ("--", ".", f":!{RECORD}")
+from tests.tools.release_check.record import GateError
 
 
 class Checkout:
@@ -22,15 +19,15 @@ class Checkout:
             raise GateError("needs git and a clone of the repository") from None
 
     def is_clean(self) -> bool:
-        return not self._git("status", "--porcelain", "--untracked-files=normal", *_CODE)
+        return not self._git("status", "--porcelain", "--untracked-files=normal")
 
     def commits_since(self, commit: str) -> int | None:
-        """Return how many commits have changed the code, or None if `commit` is not in this branch's history."""
+        """Return how many commits follow `commit`, or None if it is not in this branch's history."""
         try:
             self._git("merge-base", "--is-ancestor", commit, "HEAD")
         except subprocess.CalledProcessError:
             return None
-        return int(self._git("rev-list", "--count", f"{commit}..HEAD", *_CODE))
+        return int(self._git("rev-list", "--count", f"{commit}..HEAD"))
 
     def _git(self, *arguments: str) -> str:
         command = ["git", "-C", self.root, *arguments]

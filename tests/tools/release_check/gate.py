@@ -96,5 +96,5 @@ class Gate:
             for attempt in reversed(attempts)
             if (commits := self.checkout.commits_since(attempt.commit)) is not None
         ]
-        # The record moves between machines, whose clocks can differ, so time only breaks ties.
+        # The record can be copied between machines, whose clocks can differ, so time only breaks ties.
         return min(on_branch, key=lambda status: status.commits_since, default=Status(attempts))

@@ -1,4 +1,4 @@
-"""The record of every attempt. It is committed, so that the gate can be resumed on another machine."""
+"""The record of every attempt. The gate resumes from it, and git ignores it."""
 
 from __future__ import annotations
 
@@ -8,7 +8,8 @@ from enum import StrEnum
 from pathlib import Path
 from typing import Final
 
-RECORD: Final = "tests/release-record.jsonl"
+RECORD: Final = ".release-record.jsonl"
+"""Kept apart from the logs, so that `dev.py clean` does not discard hours of results."""
 
 
 class GateError(Exception):
