@@ -309,7 +309,7 @@ def command_bench(arguments: list[str]) -> None:
 
 
 def command_bench_clusters(arguments: list[str]) -> None:
-    """Time ktui beside the last release on real clusters (needs an idle machine)"""
+    """Compare timings with those of the last release on real clusters (needs an idle machine)"""
     exec_module("tests.benchmarks.timed", *arguments)
 
 

@@ -16,7 +16,7 @@ from tests.benchmarks.peers import baselines, broker_cpu, commands, consoles, ex
 from tests.benchmarks.peers.clusters import BENCH_CLUSTERS, BenchCluster
 from tests.benchmarks.peers.curves import CURVES, chart_svg
 from tests.benchmarks.peers.figures import TRIALS, Figures
-from tests.benchmarks.peers.table import headlines, lines, with_figures
+from tests.benchmarks.peers.table import headlines, lines, published, with_figures
 from tests.benchmarks.peers.tools import KTUI, PEERS_DIR, Tool, find_tools, kaskade
 from tests.support.programs.terminal import ROOT
 
@@ -53,7 +53,7 @@ def main() -> None:
     if options.write and not failed:
         write(options.json)
     log("done")
-    print("\n".join(lines(figures.document)))
+    print("\n".join(lines(published(figures.document))))
     if failed:
         sys.exit(f"Some clusters failed, so the manual is unchanged. To retry them, add: {' '.join(failed)}")
 
@@ -105,8 +105,8 @@ def measure(
 
 def write(measured: Path) -> None:
     """Write the results and their charts into the manual."""
-    document = json.loads(measured.read_text("utf-8"))
-    FIGURES.write_text(measured.read_text("utf-8"), "utf-8")
+    document = published(json.loads(measured.read_text("utf-8")))
+    FIGURES.write_text(json.dumps(document, indent=1) + "\n", "utf-8")
     PAGE.write_text(with_figures(PAGE.read_text("utf-8"), headlines(document)), "utf-8")
     for curve in CURVES:
         (ROOT / "screenshots" / f"{curve.file}.svg").write_text(chart_svg(document, curve), "utf-8")

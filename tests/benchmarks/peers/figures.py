@@ -21,6 +21,8 @@ Value = float | str
 TRIALS: Final = 3
 """The fewest trials from which a result is published."""
 NOT_TRIED: Final = "not tried"
+NOT_MEASURED: Final = "not measured"
+"""Starts the text that replaces the version of an unavailable tool."""
 UNSTEADY: Final = "failed in"
 """Starts the result of a tool that failed in only some trials."""
 BASELINE: Final = "baseline"
@@ -56,7 +58,7 @@ ROWS: Final = {
     "exporter_idle": Row("exporter CPU, scraped every 15 s", "% of a reference core"),
     "exporter_memory": Row("exporter memory", "MB"),
     "offsets": Row("end offsets of 200,000 partitions", "ms"),
-    "death": Row("time to show a broker failure", "s"),
+    "death": Row("time from killing a broker to showing the smaller ISRs", "s"),
     "dead_address": Row("cluster status, first bootstrap server down", "s"),
     "controller": Row("correct controller, out of 10 queries", "", is_better_when_higher=True),
     "remote_status": Row("cluster status", "s"),
@@ -78,6 +80,8 @@ class Figures:
         self._path = path
         self._rows: dict[str, dict[str, Value]] = {}
         before = json.loads(path.read_text("utf-8")) if keeps_others and path.exists() else {}
+        if before and before["tools"]["ktui"] != tools["ktui"]:
+            before = {}  # These results would be labeled with a version that they were not measured on.
         self.document: dict[str, Any] = {
             "made": time.strftime("%Y-%m-%d", time.gmtime()),
             "machine": machine(),
@@ -133,7 +137,7 @@ def has_always_failed(value: Value | None) -> bool:
 def _merge_versions(earlier: Mapping[str, str], current: Mapping[str, str]) -> dict[str, str]:
     """Return each tool's most recently measured version, or the reason why neither run measured it."""
     return {
-        name: earlier.get(name, text) if text.startswith("not measured") else text
+        name: earlier.get(name, text) if text.startswith(NOT_MEASURED) else text
         for name, text in current.items()
     }
 

@@ -5,11 +5,18 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from typing import Any, Final
 
-from tests.benchmarks.peers.figures import BASELINE, ROWS, Row, Value, has_always_failed
+from tests.benchmarks.peers.figures import (
+    BASELINE,
+    NOT_MEASURED,
+    NOT_TRIED,
+    ROWS,
+    Row,
+    Value,
+    has_always_failed,
+)
 
 COLUMNS: Final = ("ktui", "kaskade", "kafui", "kcat", "Kafka's tools", "kafka_exporter", BASELINE)
 BEGIN: Final = "<!-- figures: python3 dev.py bench-peers --write -->"
-MISSING: Final = "not measured"
 END: Final = "<!-- end of the figures -->"
 HEADLINES: Final = {
     "200 topics, KRaft": ("first_row", "memory", "listing", "search"),
@@ -49,12 +56,7 @@ def _introduction(document: Mapping[str, Any]) -> Iterator[str]:
     speed = f"{slower:.2g} times slower" if slower > 1 else f"{1 / slower:.2g} times faster"
     yield f"Measured on {document['made']} with {machine['cores']} cores ({machine['system']}), each"
     yield f"{speed} than the reference core, on Python {machine['python']}. Versions:"
-    yield (
-        ", ".join(f"{name} {version}" for name, version in tools.items() if not version.startswith(MISSING))
-        + "."
-    )
-    yield from (f"{name} was {version}." for name, version in tools.items() if version.startswith(MISSING))
-    yield from document.get("notes", ())
+    yield ", ".join(f"{name} {version}" for name, version in tools.items()) + "."
 
 
 def _heading(row: Row) -> str:
@@ -89,6 +91,29 @@ def format_number(value: float) -> str:
     if value == int(value) or abs(value) >= 100:
         return f"{value:,.0f}"
     return f"{value:.1f}" if abs(value) >= 10 else f"{value:.2f}"
+
+
+def published(document: Mapping[str, Any]) -> dict[str, Any]:
+    """Return the results without the tools and trials that were skipped, and with a legend of their keys."""
+    places = {
+        name: {**cluster, "rows": {row: _tried(values) for row, values in cluster["rows"].items()}}
+        for name, cluster in document["places"].items()
+    }
+    measured = {row for cluster in places.values() for row in cluster["rows"]}
+    legend = {key: _heading(row) for key, row in ROWS.items() if key in measured}
+    return {
+        "made": document["made"],
+        "machine": document["machine"],
+        "tools": {
+            name: text for name, text in document["tools"].items() if not text.startswith(NOT_MEASURED)
+        },
+        "legend": legend | {BASELINE: "time to receive the same bytes and discard them"},
+        "places": places,
+    }
+
+
+def _tried(values: Mapping[str, Value]) -> dict[str, Value]:
+    return {tool: value for tool, value in values.items() if value != NOT_TRIED}
 
 
 def headlines(document: Mapping[str, Any]) -> dict[str, Any]:

@@ -3,15 +3,27 @@
 from __future__ import annotations
 
 import json
+import re
 from typing import Any, Final
 from xml.etree import ElementTree
 
 import pytest
 
+from tests.benchmarks.peers import __main__ as peers
 from tests.benchmarks.peers.__main__ import FIGURES, PAGE
 from tests.benchmarks.peers.curves import CURVES, chart_svg, series
-from tests.benchmarks.peers.figures import BASELINE, ROWS, summarize
-from tests.benchmarks.peers.table import BEGIN, END, best, format_number, headlines, lines, with_figures
+from tests.benchmarks.peers.figures import BASELINE, NOT_TRIED, ROWS, Figures, summarize
+from tests.benchmarks.peers.table import (
+    BEGIN,
+    END,
+    best,
+    format_number,
+    headlines,
+    lines,
+    published,
+    with_figures,
+)
+from tests.support.programs.terminal import ROOT
 
 DOCUMENT: Final[dict[str, Any]] = {
     "made": "2026-01-31",
@@ -34,7 +46,7 @@ DOCUMENT: Final[dict[str, Any]] = {
             "rows": {
                 "first_row": {"ktui": 1.5, "kaskade": "not within 60 s"},
                 "listing": {"ktui": 1.2, "kcat": 0.8, BASELINE: 0.4},
-                "memory": {"ktui": 90.0},
+                "memory": {"ktui": 90.0, "kafui": NOT_TRIED},
             },
         },
     },
@@ -42,7 +54,7 @@ DOCUMENT: Final[dict[str, Any]] = {
 
 
 def test_benchmark_table_marks_the_best_result_and_explains_failures() -> None:
-    text = "\n".join(lines(DOCUMENT))
+    text = "\n".join(lines(published(DOCUMENT)))
     rows = {
         line.split("|")[1].strip(): [cell.strip() for cell in line.split("|")[2:-1]]
         for line in text.splitlines()
@@ -51,7 +63,6 @@ def test_benchmark_table_marks_the_best_result_and_explains_failures() -> None:
     assert rows["correct controller, out of 10 queries"] == ["**10**", "", "0"]
     assert rows["cluster status command, s"] == ["1.20", "", "**0.80**", "0.40"]
     assert "not within 60 s" in rows["time to first topic row, s"]
-    assert "kafui was not measured: it is not there." in text
     assert "2 times slower than the reference core" in text
 
 
@@ -120,6 +131,38 @@ def test_single_trial_cannot_be_published(trial) -> None:
         summarize([trial], ROWS["death"])
 
 
+def test_manual_omits_what_was_not_measured_and_explains_its_keys(tmp_path, monkeypatch) -> None:
+    page, stored, measured = (tmp_path / name for name in ("page.md", "stored.json", "measured.json"))
+    for name, path in {"PAGE": page, "FIGURES": stored, "ROOT": tmp_path}.items():
+        monkeypatch.setattr(peers, name, path)
+    (tmp_path / "screenshots").mkdir()
+    page.write_text(f"{BEGIN}\n{END}\n")
+    measured.write_text(
+        json.dumps({**DOCUMENT, "places": {"1,000,000 partitions": DOCUMENT["places"]["large"]}})
+    )
+    peers.write(measured)
+    assert "ktui 1, kcat 2." in page.read_text()
+    assert "kafui" not in page.read_text() + stored.read_text()
+    legend = json.loads(stored.read_text())["legend"]
+    assert legend.keys() == {"first_row", "listing", "memory", BASELINE}
+    assert legend["memory"].endswith(", MB")
+
+
+@pytest.mark.parametrize(("version", "kept"), [("1", ["small", "large"]), ("2", [])])
+def test_partial_run_keeps_only_results_of_the_same_version(tmp_path, version, kept) -> None:
+    (path := tmp_path / "figures.json").write_text(json.dumps(DOCUMENT))
+    assert list(Figures(path, {"ktui": version}, keeps_others=True).document["places"]) == kept
+
+
 def test_manual_shows_the_stored_results() -> None:
-    page = PAGE.read_text("utf-8")
-    assert with_figures(page, headlines(json.loads(FIGURES.read_text("utf-8")))) == page
+    page, stored = PAGE.read_text("utf-8"), json.loads(FIGURES.read_text("utf-8"))
+    assert published(stored) == stored
+    assert with_figures(page, headlines(stored)) == page
+
+
+def test_readme_repeats_the_version_and_the_figures_of_the_manual() -> None:
+    section = (ROOT / "README.md").read_text("utf-8").partition("## Performance")[2].partition("\n## ")[0]
+    stored = json.loads(FIGURES.read_text("utf-8"))
+    rows = [stored["places"][name]["rows"] for name in ("200 topics, KRaft", "1,000,000 partitions")]
+    assert re.findall(r"([\d.]+)\ss\b", section) == [format_number(row["first_row"]["ktui"]) for row in rows]
+    assert f"ktui {stored['tools']['ktui']}" in section

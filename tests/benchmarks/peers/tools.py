@@ -18,6 +18,7 @@ from ktui._adapters.sandbox.artifacts.java import find_java
 from ktui._adapters.sandbox.errors import SandboxError
 from ktui._adapters.sandbox.locked_jars import RELEASES, LockedJar
 from ktui._adapters.sandbox.spec import SandboxMode
+from tests.benchmarks.peers.figures import NOT_MEASURED
 from tests.support.programs.terminal import ROOT
 
 PEERS_DIR: Final = ROOT / ".peers"
@@ -58,7 +59,7 @@ def find_tools(log: Callable[[str], None]) -> tuple[dict[str, Tool], dict[str, s
             tools[name] = find(log)
             versions[name] = tools[name].version
         except ToolUnavailable as missing:
-            versions[name] = f"not measured: {missing}"
+            versions[name] = f"{NOT_MEASURED}: {missing}"
             log(f"{name} is {versions[name]}")
     return tools, versions
 

@@ -82,7 +82,7 @@ def log(text: str) -> None:
 
 
 def table(results: Results, current: Tool, release: Tool, rounds: int) -> Iterator[str]:
-    """Yield the results as Markdown for docs/benchmarks.md."""
+    """Yield the results as a Markdown table."""
     host = "{cores} cores ({system}) and Python {python}".format_map(machine())
     yield f"Medians of {rounds} rounds, measured on {time.strftime('%Y-%m-%d')} with {host}:"
     yield ""
