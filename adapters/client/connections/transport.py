@@ -145,7 +145,7 @@ class Transport(AIOKafkaConnection):  # type: ignore[misc]
         tls: ssl.SSLObject | None = transport.get_extra_info("ssl_object")
         certificate = tls.getpeercert(binary_form=True) if tls is not None else None
         self.certificate = parse_validity(certificate) if certificate else None
-        self.reader, self._protocol = reader, protocol
+        self._reader, self._protocol = reader, protocol
         self._writer = asyncio.StreamWriter(transport, protocol, reader, self._loop)
         self._read_task = self._create_reader_task()
         progress.step = ConnectStep.PROTOCOL
@@ -287,7 +287,8 @@ class Transport(AIOKafkaConnection):  # type: ignore[misc]
         transport = self_ref()
         if transport is None:
             return
-        reader, explained = transport.reader, transport.explained
+        # aiokafka passes only a weak reference, and needs the stream under this name to close the connection.
+        reader, explained = transport._reader, transport.explained  # noqa: SLF001
         del transport
         raise await explained(await wait_for_stream_end(reader))
 
