@@ -20,7 +20,7 @@ from tests.tools import manual
 ROOT: Final = Path(__file__).resolve().parents[1]
 DOCUMENTS: Final = sorted([*ROOT.glob("*.md"), *(ROOT / "docs").rglob("*.md")])
 TASKS: Final = sorted((ROOT / "docs/guide").glob("*.md"))
-HOW_TO: Final = ROOT / "docs/how-to.md"
+SYMPTOMS: Final = ROOT / "docs/symptoms.md"
 CODE: Final = sorted(
     path for directory in ("adapters", "tui", "widgets") for path in (ROOT / directory).rglob("*.py")
 )
@@ -72,7 +72,7 @@ def test_table_of_contents_lists_every_page_of_the_manual() -> None:
 
 
 def test_the_console_has_every_command_and_key_that_the_guide_names() -> None:
-    text = "\n".join(path.read_text() for path in (ROOT / "docs/README.md", HOW_TO, *TASKS))
+    text = "\n".join(path.read_text() for path in (ROOT / "docs/README.md", SYMPTOMS, *TASKS))
     words = set(re.findall(r"`:([a-z][a-z-]*)", text))
     keys = set(re.findall(r"`([A-Za-z0-9])`", text))
     assert words
@@ -82,7 +82,7 @@ def test_the_console_has_every_command_and_key_that_the_guide_names() -> None:
 
 
 def test_the_cli_has_every_command_and_option_that_the_guide_shows() -> None:
-    text = "\n".join(path.read_text() for path in (ROOT / "docs/README.md", HOW_TO, *TASKS))
+    text = "\n".join(path.read_text() for path in (ROOT / "docs/README.md", SYMPTOMS, *TASKS))
     lines = re.findall(r"(?:`|    |\$ |\| |do )ktui ([a-z][^`|#\n]*)", text)
     assert len(lines) > 50
     assert [line for line in lines if not is_a_command(line.split())] == []
