@@ -55,33 +55,39 @@ PROPERTIES: Final = {
         "SASL_SSL GSSAPI kafka /etc/ops.keytab ops@EXAMPLE.COM",
         "ZooKeeper with TLS, digest and SASL",
     ],
-    "aiven": ["SSL ca key", "SSL ca key", "SASL_SSL ca SCRAM-SHA-256 avnadmin secret"],
-    "amazon-msk": ["SASL_SSL OAUTHBEARER IAM", "SASL_SSL SCRAM-SHA-512 ops secret"],
-    "azure-event-hubs": [
+    "compatible-servers": [
+        # Amazon MSK
+        "SASL_SSL OAUTHBEARER IAM",
+        "SASL_SSL SCRAM-SHA-512 ops secret",
+        # Confluent Cloud
+        "SASL_SSL PLAIN API_KEY API_SECRET",
+        "SASL_SSL OAUTHBEARER idp.example.com CLIENT_ID CLIENT_SECRET kafka "
+        "logicalCluster=lkc-abc123 identityPoolId=pool-abcd",
+        # Aiven
+        "SSL ca key",
+        "SSL ca key",
+        "SASL_SSL ca SCRAM-SHA-256 avnadmin secret",
+        # Redpanda
+        "SASL_SSL SCRAM-SHA-256 ops secret",
+        # Azure Event Hubs
         "SASL_SSL PLAIN $ConnectionString "
         "Endpoint=sb://my-namespace.servicebus.windows.net/;SharedAccessKeyName=ktui;SharedAccessKey=KEY=",
         "SASL_SSL OAUTHBEARER login.microsoftonline.com CLIENT_ID CLIENT_SECRET "
         "https://my-namespace.servicebus.windows.net/.default",
     ],
-    "confluent-cloud": [
-        "SASL_SSL PLAIN API_KEY API_SECRET",
-        "SASL_SSL OAUTHBEARER idp.example.com CLIENT_ID CLIENT_SECRET kafka "
-        "logicalCluster=lkc-abc123 identityPoolId=pool-abcd",
-    ],
     "kubernetes": ["SSL ca key", "SASL_SSL ca SCRAM-SHA-512 my-user secret"],
-    "redpanda": ["SASL_SSL SCRAM-SHA-256 ops secret"],
 }
 """The meaning of each properties block, in page order."""
 PROFILES: Final = {
     "connect": ["b1:9093 SSL"],
     "tunnels": ["localhost:19093 PLAINTEXT"],
-    "amazon-msk": ["boot-abc123.c1.kafka-serverless.eu-west-1.amazonaws.com:9098 SSL"],
-    "confluent-cloud": [
-        "pkc-abc12.eu-west-1.aws.confluent.cloud:9092 SASL_SSL PLAIN API_KEY from-environment"
+    "compatible-servers": [
+        "boot-abc123.c1.kafka-serverless.eu-west-1.amazonaws.com:9098 SSL",
+        "pkc-abc12.eu-west-1.aws.confluent.cloud:9092 SASL_SSL PLAIN API_KEY from-environment",
+        "redpanda-0:9092 PLAINTEXT",
     ],
     "docker": ["localhost:9092 PLAINTEXT"],
     "kubernetes": ["localhost:19090 SSL"],
-    "redpanda": ["redpanda-0:9092 PLAINTEXT"],
 }
 """The first address that each profile would connect to, and its security settings."""
 
@@ -166,7 +172,7 @@ def test_ktui_commands_in_the_connection_docs_have_valid_options(page: str) -> N
 
 def test_aws_region_is_derived_from_each_documented_msk_host_name(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("AWS_REGION", "elsewhere")
-    hosts = re.findall(r"[\w.-]+\.amazonaws\.com", PAGES["amazon-msk"])
+    hosts = re.findall(r"[\w.-]+\.amazonaws\.com", PAGES["compatible-servers"])
     assert set(map(aws_region, hosts)) == {"eu-west-1"}
 
 

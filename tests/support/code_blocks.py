@@ -7,10 +7,10 @@ from pathlib import Path
 from typing import Final
 
 DOCS: Final = Path(__file__).parents[2] / "docs"
+GENERAL: Final = ("connect", "authentication", "tunnels", "compatible-servers")
 PLATFORMS: Final = sorted((DOCS / "connect").glob("*.md"))
 PAGES: Final = {
-    page.stem: page.read_text()
-    for page in (*(DOCS / f"{name}.md" for name in ("connect", "authentication", "tunnels")), *PLATFORMS)
+    page.stem: page.read_text() for page in (*(DOCS / f"{name}.md" for name in GENERAL), *PLATFORMS)
 }
 
 
