@@ -1,4 +1,4 @@
-"""Generates routine work and incidents from a seed, with the alerts that `docs/watch.md` promises for them."""
+"""Generates routine work and incidents from a seed, with the alerts that the manual promises for them."""
 
 from __future__ import annotations
 
