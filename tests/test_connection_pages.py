@@ -53,8 +53,8 @@ PROPERTIES: Final = {
         "SASL_SSL OAUTHBEARER idp.example.com ktui secret kafka",
         "SASL_SSL GSSAPI kafka",
         "SASL_SSL GSSAPI kafka /etc/ops.keytab ops@EXAMPLE.COM",
-        "ZooKeeper with TLS, digest and SASL",
     ],
+    "zookeeper": ["ZooKeeper with TLS, digest and SASL"],
     "compatible-servers": [
         # Amazon MSK
         "SASL_SSL OAUTHBEARER IAM",

@@ -45,7 +45,9 @@ def is_in_a_string(text: str, sources: list[str]) -> bool:
 
 
 def test_every_message_quoted_in_the_troubleshooting_page_exists_in_the_code() -> None:
-    messages = re.findall(r"^- `([^`]+)`", (ROOT / "docs/troubleshooting.md").read_text(), re.MULTILINE)
+    zookeeper = (ROOT / "docs/zookeeper.md").read_text().split("\n## Messages\n")[1]
+    text = (ROOT / "docs/troubleshooting.md").read_text() + zookeeper
+    messages = re.findall(r"^- `([^`]+)`", text, re.MULTILINE)
     assert len(messages) > 40
     code = [path.read_text() for path in CODE]
     pieces = ((message, piece.strip()) for message in messages for piece in re.split("…", message))

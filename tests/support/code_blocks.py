@@ -7,7 +7,7 @@ from pathlib import Path
 from typing import Final
 
 DOCS: Final = Path(__file__).parents[2] / "docs"
-GENERAL: Final = ("connect", "authentication", "tunnels", "compatible-servers")
+GENERAL: Final = ("connect", "authentication", "tunnels", "zookeeper", "compatible-servers")
 PLATFORMS: Final = sorted((DOCS / "connect").glob("*.md"))
 PAGES: Final = {
     page.stem: page.read_text() for page in (*(DOCS / f"{name}.md" for name in GENERAL), *PLATFORMS)
