@@ -138,6 +138,14 @@ class DocumentedChange:
         self.commands = tuple(commands.split(", "))
         self.rights = permissions
 
+    @property
+    def permissions_text(self) -> str:
+        """Return all required permissions, such as `Create on Topic (or on Cluster) and Write on Topic`."""
+        return " and ".join(
+            f"{each.operation} on {each.kind.resource_type}{' (or on Cluster)' if each.or_on_cluster else ''}"
+            for each in self.rights
+        )
+
 
 class ConfirmKind(StrEnum):
     """The kind of confirmation that the user must give before a change is made."""

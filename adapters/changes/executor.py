@@ -600,8 +600,7 @@ def _with_required_permissions(error: AuthorizationError, use: DocumentedChange)
     """
     if not use.rights:
         return error
-    permissions = " and ".join(grant.text for grant in use.rights)
-    return with_message(error, f"{str(error).rstrip('.')}. To {use.what}, you need {permissions}.")
+    return with_message(error, f"{str(error).rstrip('.')}. To {use.what}, you need {use.permissions_text}.")
 
 
 def _delete_definitions(definitions: Sequence[Path]) -> None:

@@ -120,7 +120,7 @@ def _markdown_lines() -> Iterator[str]:
     yield "| Change | Permission | Commands |"
     yield "|---|---|---|"
     for change in documented_changes():
-        permissions = " and ".join(grant.text for grant in change.rights) or "none"
+        permissions = change.permissions_text or "none"
         yield f"| {change.what} | {permissions} | {_format_code_list(change.commands, 'ktui ')} |"
     yield ""
     yield "If the brokers report that a permission is missing, ktui rejects the change before sending it. Permissions"

@@ -105,7 +105,9 @@ async def test_topic_deletion_error_lists_all_required_permissions_if_describe_i
         29, "TOPIC_AUTHORIZATION_FAILED", "needs Describe on topic orders"
     )
     with pytest.raises(
-        AuthorizationError, match=r"^needs Describe on topic orders\. To delete a topic, you need Delete"
+        AuthorizationError,
+        match=r"^needs Describe on topic orders\. To delete a topic, you need "
+        r"Delete on Topic \(or on Cluster\) and Describe on Topic\.$",
     ):
         await operator_of().plan(DeleteTopic("orders"))
 
