@@ -200,7 +200,11 @@ def _check_current_level(levels: Mapping[str, str], change: SetLogLevel) -> None
     if current is None:
         similar = [name for name in levels if name.lower().endswith(f".{change.logger.lower()}")]
         similar = similar or get_close_matches(change.logger, levels, n=1)
-        hint = f"Did you mean {similar[0]}?" if similar else "A logger exists only once its class is loaded."
+        hint = (
+            f"Did you mean {similar[0]}?"
+            if similar
+            else "Only loggers that Log4j has configured or used exist."
+        )
         text = f"Broker {change.broker} has no logger named {change.logger}. {hint}"
         raise kafka_error(ErrorCode.INVALID_CONFIG, text)
     if change.duration_ms is not None and change.original is None and current == change.level:

@@ -150,6 +150,7 @@ async def test_impossible_log_level_change_is_refused_with_the_reason(
     fake.loggers.levels["silent"] = "OFF"
     for change, error, text in (
         (SetLogLevel(1, "log", "DEBUG"), RequestError, "Did you mean kafka.log"),
+        (SetLogLevel(1, "unused", "DEBUG"), RequestError, "no logger named unused.*Log4j"),
         (SetLogLevel(7, "root", "DEBUG"), RequestError, "Broker 7 is not up"),
         (SetLogLevel(1, "silent", "DEBUG", 1_000), RequestError, "its level is OFF"),
         (SetLogLevel(1, "root", "INFO", 1_000), NothingToDoError, "already at INFO"),
