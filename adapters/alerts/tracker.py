@@ -86,7 +86,7 @@ class _Cause:
     is_over_limit: bool = False
     """Whether the cause's alert is due but is covered by the summary alert of its kind."""
     state: str | None = None
-    """The `_state` of the latest sighting, or None if an earlier release saved the cause."""
+    """The `state` of the latest sighting, or None if an earlier release saved the cause."""
 
     @property
     def is_pending(self) -> bool:

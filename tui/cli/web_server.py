@@ -219,7 +219,7 @@ def clamp_dimension(name: str, requested: object) -> int:
 
 
 def is_allowed_host(listens: str, host_header: str) -> bool:
-    """Return whether the Host header `host_header` refers to the server that listens on `listens`.
+    """Return whether the Host header refers to the server that listens on `listens`.
 
     A wildcard address (0.0.0.0, ::) accepts any hostname.
     """

@@ -83,7 +83,7 @@ def partitions_by_member(facts: GroupFacts) -> Iterable[list[PartitionFacts]]:
 
 
 def is_busy_elsewhere(parts: Sequence[PartitionFacts], stalled: Sequence[PartitionFacts], now: float) -> bool:
-    """Return whether the member of the stalled partitions (`stalled`) is working through lag in another one.
+    """Return whether the member of the `stalled` partitions is working through lag in another one.
 
     Such a member processes its partitions one after the other and lags on all of them.
     """

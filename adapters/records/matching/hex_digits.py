@@ -25,7 +25,7 @@ _TERM: Final = re.compile(rb"[-: ]*[0-9a-f][-:0-9a-f ]*")
 class HexDigits:
     """The digits of a search, without `0x`, separators or capitals.
 
-    They select a key only if hexadecimal `is_requested` for. Otherwise, a key that displays them puts a miss in doubt.
+    They select a key only if `is_requested` is true. Otherwise, a key that displays them puts a miss in doubt.
     """
 
     def __init__(self, condition: c.Condition, term: str, form: DataFormat, *, has_prefix: bool) -> None:

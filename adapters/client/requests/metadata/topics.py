@@ -66,7 +66,7 @@ class _Batch:
 class TopicReader:
     """A decoder for the topic entries of one Metadata response.
 
-    It fills `states`, `topic_errors` (the errors) and `operations`. Topics whose partitions all have the same
+    It fills `states`, `topic_errors` and `operations`. Topics whose partitions all have the same
     length wait for `flush`, which converts many of them to columns at once.
     """
 
