@@ -139,7 +139,7 @@ def test_produce_connects_before_it_imports_the_executor_or_the_readers() -> Non
 
 
 def test_the_first_topic_row_does_not_wait_for_the_imports_of_other_checks() -> None:
-    wait = "    while 'groups' not in feed.picture.problems.not_known: let_tasks_start()\n"
+    wait = "    while 'groups' not in feed.cluster_state.problems.not_known: let_tasks_start()\n"
     _, loaded = loaded_by(f"{START_FEED}{wait}    exec({REPORT!r}); os._exit(0)", closed_port())
     assert loaded.isdisjoint(("textual", *OTHER_CHECKS, "ktui._adapters.records", "kazoo", "kio"))
     assert "ktui._adapters.groups.problems" not in loaded

@@ -28,7 +28,7 @@ def test_metrics_page_is_rendered_again_only_after_a_change_or_when_it_expires(
 ) -> None:
     monkeypatch.setattr(time, "thread_time", lambda: 0.0)
     state = with_broker(ClusterState(), BrokerState.UP)
-    publisher = SimpleNamespace(picture=state, snapshot=ClusterSnapshot)
+    publisher = SimpleNamespace(state=state, snapshot=ClusterSnapshot)
     cluster: Any = SimpleNamespace(
         pool=None,
         poll=SimpleNamespace(state=SimpleNamespace(must_wait_s=lambda: 0.0)),

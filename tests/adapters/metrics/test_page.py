@@ -304,7 +304,7 @@ async def test_topics_and_groups_are_aggregated_separately_and_the_switch_is_log
     snapshot = kraft([topic("orders", [partition(index, (1, 2, 3)) for index in range(partitions)])])
     state, log = ClusterState(snapshot, groups=view(*map(listed, details), details=details)), []
     poller = SimpleNamespace(pace=1, view=state.groups, is_mid_cycle=False)
-    cluster = SimpleNamespace(pool=None, pictures=SimpleNamespace(picture=state), groups=poller)
+    cluster = SimpleNamespace(pool=None, pictures=SimpleNamespace(state=state), groups=poller)
     exporter = MetricsExporter(cluster, "c", interval_s=0.1, log=log.append)
     with suppress(TimeoutError):
         await asyncio.wait_for(exporter._render_pages(), 3)

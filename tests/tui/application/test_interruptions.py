@@ -20,7 +20,7 @@ from tests.support.programs.terminal import ROOT, Terminal
 from tests.tui.application.interruptions import EXPORTS, SIGNALS, WAYS, leave, plan_example
 
 LONG_WORK = re.compile(
-    r"(?<!def )\b(_track_backup|_track_export|_new_export|PartialFile|run_with_progress|terminal_progress)\("
+    r"(?<!def )\b(track_backup|track_export|new_export|PartialFile|run_with_progress|terminal_progress)\("
     r"|opener=open_private|running_work import .*\btrack\b"
 )
 """The calls that reveal long work: it is tracked, shows its progress, or writes an export."""

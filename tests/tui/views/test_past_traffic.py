@@ -64,7 +64,7 @@ async def test_leaving_the_chart_cancels_the_pending_request_for_past_traffic() 
     async with open_console(logs, first_screen="topics") as ui:
         await ui.press("c")
         assert "Reading the past: 0%" in ui.text
-        request = ui.app.pages.view._past.request
+        request = ui.app.pages.view._past._request
         await ui.press("escape")
         assert request.cancelled()
 
@@ -73,9 +73,9 @@ async def test_backfilled_rates_are_charted_but_kept_separate_from_live_samples(
     logs = brokers()
     async with open_console(logs, backfills=True) as ui:
         state = ui.app.state
-        assert state.past_traffic.request is None
+        assert state.past_traffic._request is None
         await ui.move(LIVE, 0)
-        await ui.until(state.past_traffic.request.done)
+        await ui.until(state.past_traffic._request.done)
         await ui.move(rates(LIVE.samples, revision=2))
         await ui.until(lambda: "▅" * 14 in ui.line_with("Messages per second"))
         await ui.pilot.resize_terminal(80, 30)
@@ -99,7 +99,7 @@ async def test_rate_history_backfill_skips_a_broker_that_turns_out_to_be_slow(
         latency = LatencySnapshot({1: BrokerLatency(1, is_slow=is_slow)})
         source.backfill_if_due(live, NOW_MS)
         source.backfill_if_due(replace(live, latency=latency), NOW_MS)
-        await ui.until(source.request.done)
+        await ui.until(source._request.done)
         assert bool(logs.lookups) == (not is_slow)
         await ui.press("3", "c")
         await ui.until(lambda: bool(logs.lookups))
@@ -111,4 +111,4 @@ async def test_rate_history_backfill_is_skipped_if_disabled_or_a_topic_is_too_la
 ) -> None:
     async with open_console(brokers(), partitions, backfills=backfills) as ui:
         await ui.move(LIVE)
-        assert ui.app.state.past_traffic.request is None
+        assert ui.app.state.past_traffic._request is None
