@@ -156,11 +156,11 @@ def test_python_api_is_backward_compatible() -> None:
 @pytest.mark.parametrize("name", ["is_seen", "ChangeEvidence.is_seen", "ktui.adapters.changes.evidence"])
 def test_released_api_lookup_accepts_a_bare_name_a_qualified_name_or_a_module(name) -> None:
     assert "ktui.adapters.changes.evidence:ChangeEvidence.is_seen" in released_api.find(name)
+    assert released_api.find(name[:-1]) == []
 
 
 def test_released_parameter_can_be_looked_up() -> None:
     assert "ktui.adapters.common.addresses:Address(port)" in released_api.find("port")
-    assert released_api.find(name[:-1]) == []
 
 
 def test_importing_an_old_module_does_not_deadlock_with_a_thread_resolving_an_old_name() -> None:

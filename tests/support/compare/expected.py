@@ -78,7 +78,11 @@ EXPECTED: Final = (
     Expected("tail", "notes", "The advice on hexadecimal keys was reworded", until="0.6.0"),
     Expected("group why", "causes.evidence", "It says when the offset last moved", _extended, until="0.6.0"),
     Expected(
-        "config delete", "warnings", "A value that stays the same has no risk", _min_isr_warning_removed, "0.6.0"
+        "config delete",
+        "warnings",
+        "A value that stays the same has no risk",
+        _min_isr_warning_removed,
+        "0.6.0",
     ),
 )
 

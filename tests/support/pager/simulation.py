@@ -113,7 +113,9 @@ class _Simulation:
             ]
             while time.monotonic() < run.end:
                 problems = detector.check(snapshot := poller.snapshot(), groups, now=time.time())
-                supervisor.cluster_state = self.state = ClusterState(snapshot, groups=groups, problems=problems)
+                supervisor.cluster_state = self.state = ClusterState(
+                    snapshot, groups=groups, problems=problems
+                )
                 watcher.tick(time.time())
                 await asyncio.sleep(min(run.tick_s, run.end - time.monotonic() + 0.001))
             for task in tasks:
