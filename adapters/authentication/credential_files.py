@@ -19,9 +19,9 @@ def keytab_path(keytab: str) -> str:
     return _KEYTAB_TYPE.sub("", keytab)
 
 
-def token_path(login: OAuthLogin) -> str | None:
+def token_path(credentials: OAuthLogin) -> str | None:
     """Return the path of the token file, or None if tokens come from an endpoint."""
-    url = urllib.parse.urlsplit(login.token_url)
+    url = urllib.parse.urlsplit(credentials.token_url)
     return urllib.parse.unquote(url.path) if url.scheme == "file" else None
 
 
@@ -33,11 +33,11 @@ def file_digest(path: str) -> str:
 
 def credential_file_digest(security: Security) -> str | None:
     """Return a digest of the file that holds the SASL credentials, or None if there is no readable one."""
-    login, path = security.login, None
-    if isinstance(login, KerberosLogin) and login.keytab:
-        path = keytab_path(login.keytab)
-    elif isinstance(login, OAuthLogin):
-        path = token_path(login) or login.assertion
+    credentials, path = security.login, None
+    if isinstance(credentials, KerberosLogin) and credentials.keytab:
+        path = keytab_path(credentials.keytab)
+    elif isinstance(credentials, OAuthLogin):
+        path = token_path(credentials) or credentials.assertion
     try:
         return file_digest(path) if path and Path(path).is_file() else None  # Reading would drain a pipe.
     except OSError:

@@ -68,13 +68,15 @@ class KerberosAuthenticator:
             return None
 
 
-def retry_keytab_now(login: KerberosLogin) -> None:
+def retry_keytab_now(credentials: KerberosLogin) -> None:
     """Allow one more attempt with a keytab that the KDC rejected, at the user's request."""
-    if login.keytab:
-        _tickets(login.keytab, login.principal).retry_now()
+    if credentials.keytab:
+        _tickets(credentials.keytab, credentials.principal).retry_now()
 
 
-def _gssapi_exchange(login: KerberosLogin, host: str) -> Generator[tuple[bytes, bool], bytes | None, None]:
+def _gssapi_exchange(
+    credentials: KerberosLogin, host: str
+) -> Generator[tuple[bytes, bool], bytes | None, None]:
     """Yield each client message of the GSSAPI handshake, and receive the broker's response to it."""
     try:
         import gssapi
@@ -82,9 +84,9 @@ def _gssapi_exchange(login: KerberosLogin, host: str) -> Generator[tuple[bytes, 
         reason = f"cannot load MIT Kerberos ({error}). Install libgssapi-krb5-2 or krb5-libs"
         raise TokenError(reason, kind=FailureKind.KERBEROS) from None
 
-    service = gssapi.Name(f"{login.service}@{host}", gssapi.NameType.hostbased_service)
+    service = gssapi.Name(f"{credentials.service}@{host}", gssapi.NameType.hostbased_service)
     context: Any = gssapi.SecurityContext(
-        name=service, creds=_load_credentials(login), mech=gssapi.MechType.kerberos, usage="initiate"
+        name=service, creds=_load_credentials(credentials), mech=gssapi.MechType.kerberos, usage="initiate"
     )
     response = None
     while not context.complete:
@@ -94,16 +96,19 @@ def _gssapi_exchange(login: KerberosLogin, host: str) -> Generator[tuple[bytes, 
     yield context.wrap(_NO_PROTECTION, False).message, True
 
 
-def _load_credentials(login: KerberosLogin) -> Any:
+def _load_credentials(credentials: KerberosLogin) -> Any:
     """Return GSSAPI credentials for the configured keytab, cache or principal, or None to use the user's
     default tickets.
     """
-    store = {"ccache": login.ticket_cache} if login.ticket_cache else {}
-    if login.keytab:
-        store = {"client_keytab": _EMPTY_KEYTAB, "ccache": _tickets(login.keytab, login.principal).cache()}
-    if not store and not login.principal:
+    store = {"ccache": credentials.ticket_cache} if credentials.ticket_cache else {}
+    if credentials.keytab:
+        store = {
+            "client_keytab": _EMPTY_KEYTAB,
+            "ccache": _tickets(credentials.keytab, credentials.principal).cache(),
+        }
+    if not store and not credentials.principal:
         return None
-    return _acquire(login.principal, store)
+    return _acquire(credentials.principal, store)
 
 
 def _acquire(principal: str | None, store: dict[Any, Any]) -> Any:

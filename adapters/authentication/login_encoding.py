@@ -43,29 +43,33 @@ class LoginEncodingResolver:
         if self._ambiguous_login() is None:
             return await attempt()
         async with self._attempt_lock:
-            while (login := self._ambiguous_login()) is not None:
+            while (credentials := self._ambiguous_login()) is not None:
                 try:
                     result = await attempt()
                 except AuthenticationBackoffError:
                     raise
                 except AuthenticationError:
-                    if self._ambiguous_login() is not login:  # The credentials were reloaded in the meantime.
+                    if (
+                        self._ambiguous_login() is not credentials
+                    ):  # The credentials were reloaded in the meantime.
                         raise
-                    self._use_login(login.swap_encodings())
+                    self._use_login(credentials.swap_encodings())
                     if self._has_tried_both:
                         raise
                     self._has_tried_both = True
                     self._holder.allow_other_encoding()
                 else:
-                    self._use_login(replace(login, other=None))
+                    self._use_login(replace(credentials, other=None))
                     return result
         return await attempt()
 
     def _ambiguous_login(self) -> PasswordLogin | None:
         """Return the current credentials if they still have two possible decodings, or else None."""
-        login = self._holder.security.login
-        return login if isinstance(login, PasswordLogin) and login.other is not None else None
+        credentials = self._holder.security.login
+        return (
+            credentials if isinstance(credentials, PasswordLogin) and credentials.other is not None else None
+        )
 
-    def _use_login(self, login: PasswordLogin) -> None:
+    def _use_login(self, credentials: PasswordLogin) -> None:
         """Replace the credentials in the holder's security settings."""
-        self._holder.security = replace(self._holder.security, login=login)
+        self._holder.security = replace(self._holder.security, login=credentials)

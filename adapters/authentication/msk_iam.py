@@ -18,7 +18,7 @@ _REGION: Final = re.compile(r"\.kafka(?:-serverless)?\.([a-z0-9-]+)\.amazonaws\.
 _REGION_VARIABLES: Final = ("AWS_REGION", "AWS_DEFAULT_REGION")
 
 
-def generate_msk_token(login: AwsLogin, host: str) -> FetchedToken:
+def generate_msk_token(credentials: AwsLogin, host: str) -> FetchedToken:
     """Generate an IAM token for the broker's region, and return it with its lifetime in seconds.
 
     Raises TokenError if there is no region or no credentials. Errors from AWS's libraries propagate.
@@ -27,11 +27,13 @@ def generate_msk_token(login: AwsLogin, host: str) -> FetchedToken:
 
     region = aws_region(host)
     try:
-        if login.role:
-            session = login.session or "ktui"
-            generated = MSKAuthTokenProvider.generate_auth_token_from_role_arn(region, login.role, session)
-        elif login.profile:
-            generated = MSKAuthTokenProvider.generate_auth_token_from_profile(region, login.profile)
+        if credentials.role:
+            session = credentials.session or "ktui"
+            generated = MSKAuthTokenProvider.generate_auth_token_from_role_arn(
+                region, credentials.role, session
+            )
+        elif credentials.profile:
+            generated = MSKAuthTokenProvider.generate_auth_token_from_profile(region, credentials.profile)
         else:
             generated = MSKAuthTokenProvider.generate_auth_token(region)
     except (AttributeError, ValueError):

@@ -46,9 +46,9 @@ class OAuthAuthenticator:
         return await self._step(answer)
 
 
-def redacted_token_url(login: OAuthLogin) -> str:
+def redacted_token_url(credentials: OAuthLogin) -> str:
     """Return the token URL without its query string, which may contain secrets."""
-    return login.token_url.split("?", 1)[0]
+    return credentials.token_url.split("?", 1)[0]
 
 
 def token_expiry(token: Secret) -> datetime | None:

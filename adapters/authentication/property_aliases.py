@@ -126,9 +126,9 @@ def merge_sasl_credentials(entries: dict[str, PropertyEntry], bad: Callable[[str
             options[name] = providers.resolve(entry.value)
         except ConfigError as error:
             raise bad(f"sasl.{name}", str(error)) from None
-    login = LoginModule(f"org.apache.kafka.common.security.{module}", options)
+    login_module = LoginModule(f"org.apache.kafka.common.security.{module}", options)
     entries["sasl.jaas.config"] = PropertyEntry(
-        format_jaas(login), password.line, name=" and ".join(_CREDENTIAL_KEYS)
+        format_jaas(login_module), password.line, name=" and ".join(_CREDENTIAL_KEYS)
     )
 
 

@@ -45,16 +45,16 @@ _ERROR_CODE: Final = re.compile("[a-z_]{1,40}")
 
 
 def fetch_oauth_token(
-    login: OAuthLogin, via: Tunnel | None = None, trust: Callable[[], TlsSettings] | None = None
+    credentials: OAuthLogin, via: Tunnel | None = None, trust: Callable[[], TlsSettings] | None = None
 ) -> FetchedToken:
     """Fetch a token from the endpoint or file, and return it with its lifetime in seconds.
 
     `trust` returns the CAs to trust for HTTPS in addition to the system's. Raises TokenError if no token can be
     obtained, and ConfigError if the settings are unusable.
     """
-    endpoint = redacted_token_url(login)
-    url = urllib.parse.urlsplit(login.token_url)
-    if (path := token_path(login)) is not None:
+    endpoint = redacted_token_url(credentials)
+    url = urllib.parse.urlsplit(credentials.token_url)
+    if (path := token_path(credentials)) is not None:
         try:
             text = read_text(path, largest=_MAX_RESPONSE_BYTES)
         except ConfigError as error:
@@ -63,7 +63,7 @@ def fetch_oauth_token(
             ) from None
         return Secret(text.strip()), 0.0
     tls = create_https_context(trust()) if trust is not None and url.scheme == "https" else None
-    body = _send_request(_build_request(login), endpoint, create_opener(via, NoRedirects, tls=tls))
+    body = _send_request(_build_request(credentials), endpoint, create_opener(via, NoRedirects, tls=tls))
     # Java also accepts `id_token`.
     token, lifetime = body.get("access_token") or body.get("id_token"), body.get("expires_in")
     if not isinstance(token, str) or not token:
@@ -85,28 +85,28 @@ def _parse_lifetime(value: object) -> float:
         return 0.0
 
 
-def _build_request(login: OAuthLogin) -> urllib.request.Request:
+def _build_request(credentials: OAuthLogin) -> urllib.request.Request:
     """Build the POST request for the token endpoint. Raises ConfigError if the assertion file cannot be read."""
     fields, headers = {"grant_type": "client_credentials"}, {"Accept": "application/json"}
-    if login.assertion is None:
-        headers["Authorization"] = f"Basic {_basic_credentials(login)}"
+    if credentials.assertion is None:
+        headers["Authorization"] = f"Basic {_basic_credentials(credentials)}"
     else:
-        assertion = read_text(login.assertion, largest=_MAX_RESPONSE_BYTES).strip()
-        if login.is_assertion_all:
+        assertion = read_text(credentials.assertion, largest=_MAX_RESPONSE_BYTES).strip()
+        if credentials.is_assertion_all:
             fields = {"grant_type": f"{_OAUTH_URN}:grant-type:jwt-bearer", "assertion": assertion}
         else:
             fields["client_assertion_type"] = f"{_OAUTH_URN}:client-assertion-type:jwt-bearer"
             fields["client_assertion"] = assertion
-            fields |= {"client_id": login.client_id} if login.client_id else {}
-    if login.scope:
-        fields["scope"] = login.scope
-    return urllib.request.Request(login.token_url, urllib.parse.urlencode(fields).encode(), headers)
+            fields |= {"client_id": credentials.client_id} if credentials.client_id else {}
+    if credentials.scope:
+        fields["scope"] = credentials.scope
+    return urllib.request.Request(credentials.token_url, urllib.parse.urlencode(fields).encode(), headers)
 
 
-def _basic_credentials(login: OAuthLogin) -> str:
+def _basic_credentials(credentials: OAuthLogin) -> str:
     """Encode the client ID and secret for HTTP Basic authentication."""
-    pair = (login.client_id, login.client_secret.reveal())
-    if login.encodes_header:
+    pair = (credentials.client_id, credentials.client_secret.reveal())
+    if credentials.encodes_header:
         pair = (urllib.parse.quote_plus(pair[0]), urllib.parse.quote_plus(pair[1]))
     return base64.b64encode(":".join(pair).encode()).decode()
 

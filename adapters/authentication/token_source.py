@@ -32,10 +32,10 @@ FAILURE_CACHE_S: Final = 10.0
 
 def create_token_source(security: Security) -> TokenSource | None:
     """Create a token source for the settings, or return None if their mechanism uses no tokens."""
-    login = security.login
-    if not isinstance(login, OAuthLogin | AwsLogin):
+    credentials = security.login
+    if not isinstance(credentials, OAuthLogin | AwsLogin):
         return None
-    return TokenSource(login, security.via, partial(_endpoint_tls_settings, security))
+    return TokenSource(credentials, security.via, partial(_endpoint_tls_settings, security))
 
 
 def _endpoint_tls_settings(security: Security) -> TlsSettings:
@@ -43,9 +43,9 @@ def _endpoint_tls_settings(security: Security) -> TlsSettings:
 
     Raises ConfigError if they cannot be read.
     """
-    login = security.login
-    if isinstance(login, OAuthLogin) and login.tls is not None:
-        return login.tls if login.tls.reread is None else login.tls.reread()
+    credentials = security.login
+    if isinstance(credentials, OAuthLogin) and credentials.tls is not None:
+        return credentials.tls if credentials.tls.reread is None else credentials.tls.reread()
     tls = security.tls if security.tls.reread is None else security.tls.reread()
     return TlsSettings(trusted=tls.trusted, source=tls.source)
 

@@ -114,7 +114,7 @@ class ChangeBatch(Change):
         for plan in batch.plans:
             for refusal in plan.refusals:
                 raise refusal.as_error()
-        sentences: list[str] = []
+        messages: list[str] = []
         notes: list[str] = []
         for done, plan in enumerate(batch.plans):
             try:
@@ -126,11 +126,11 @@ class ChangeBatch(Change):
                 return _stopped(batch, done, (str(error),))
             if not outcome.is_done:
                 return _stopped(batch, done, (outcome.sentence, *outcome.notes))
-            sentences.append(outcome.sentence)
+            messages.append(outcome.sentence)
             notes += outcome.notes
-        if len(sentences) > _MAX_LISTED_OUTCOMES:
-            sentences = [f"All {len(sentences)} changes were made."]
-        return ChangeOutcome(OutcomeState.DONE, " ".join(sentences), notes=tuple(dict.fromkeys(notes)))
+        if len(messages) > _MAX_LISTED_OUTCOMES:
+            messages = [f"All {len(messages)} changes were made."]
+        return ChangeOutcome(OutcomeState.DONE, " ".join(messages), notes=tuple(dict.fromkeys(notes)))
 
 
 def batch_or_single(changes: Sequence[Change]) -> Change:
@@ -169,5 +169,5 @@ def _stopped(batch: BatchPlan, done: int, reasons: Sequence[str]) -> ChangeOutco
     names = [_name(plan) for plan in batch.plans]
     parts = {"Done": names[:done], "Not attempted": names[done + 1 :]}
     notes = (f"{label}: {_list_names(part)}." for label, part in parts.items() if part)
-    sentence = f"Stopped at {names[done]}, after {done} of {len(names)} changes."
-    return ChangeOutcome(OutcomeState.INCOMPLETE, sentence, notes=(*reasons, *notes))
+    message = f"Stopped at {names[done]}, after {done} of {len(names)} changes."
+    return ChangeOutcome(OutcomeState.INCOMPLETE, message, notes=(*reasons, *notes))

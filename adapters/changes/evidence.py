@@ -71,12 +71,12 @@ class ChangeEvidence:
 
 
 def acknowledged_evidence(
-    sentence: str, *, is_whole: bool = True, notes: tuple[str, ...] = ()
+    message: str, *, is_whole: bool = True, notes: tuple[str, ...] = ()
 ) -> ChangeEvidence:
     """Return the evidence for a change that the server acknowledges only after storing it, such as records or
     offsets.
     """
-    return ChangeEvidence(None, True, done=sentence, is_complete=is_whole, notes=notes)
+    return ChangeEvidence(None, True, done=message, is_complete=is_whole, notes=notes)
 
 
 def evaluate_evidence(evidence: ChangeEvidence) -> ChangeOutcome:
@@ -105,7 +105,7 @@ def with_outcome(error: AdapterError, message: str | None = None) -> AdapterErro
     return copy
 
 
-def with_message(error: AdapterError, sentence: str) -> AdapterError:
+def with_message(error: AdapterError, message: str) -> AdapterError:
     """Return a copy of the error with a different message.
 
     The original is not modified, because it may be shared, for example by tasks that wait for the same
@@ -113,5 +113,5 @@ def with_message(error: AdapterError, sentence: str) -> AdapterError:
     """
     copy = type(error).__new__(type(error))
     vars(copy).update(vars(error))
-    copy.args = (sentence,)
+    copy.args = (message,)
     return copy

@@ -42,9 +42,9 @@ def parse_web_address(text: str, what: str) -> WebAddress:
         host = None
     if host is None:
         raise ConfigError(f"{what}. Percent-encode a password, such as / as %2F" if "@" in text else what)
-    login = None
+    credentials = None
     if parts.username is not None:
         pair = f"{urllib.parse.unquote(parts.username)}:{urllib.parse.unquote(parts.password or '')}"
-        login = Secret(base64.b64encode(pair.encode()).decode())
+        credentials = Secret(base64.b64encode(pair.encode()).decode())
     without_credentials = parts._replace(netloc=parts.netloc.rpartition("@")[2], query="", fragment="")
-    return WebAddress(without_credentials.geturl().rstrip("/"), login)
+    return WebAddress(without_credentials.geturl().rstrip("/"), credentials)

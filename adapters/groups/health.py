@@ -55,14 +55,16 @@ _CATCH_UP_WINDOW_S: Final = 120.0
 """The length of the two periods whose lowest lags are compared. Lag rises and falls between commits."""
 
 
-def adjust_status(status: LagStatus | None, stall: Stall | None, behind_s: float | None) -> LagStatus | None:
+def adjust_status(
+    status: LagStatus | None, stall: Stall | None, time_lag_s: float | None
+) -> LagStatus | None:
     """Adjust a partition's WARNING or STALLED status for its usual commit interval.
 
     Returns None if it is too early to decide.
     """
     if stall is None or status not in (LagStatus.WARNING, LagStatus.STALLED):
         return status
-    if _exceeds_stall_timeout(stall, status, behind_s):
+    if _exceeds_stall_timeout(stall, status, time_lag_s):
         return LagStatus.STALLED
     is_slow = status is LagStatus.WARNING and stall.for_s < (stall.paused_s or 0.0) + _SLOW_MARGIN_S
     return status if is_slow else None
@@ -169,13 +171,13 @@ def is_overdue(part: GroupPartition) -> bool:
     return part.standing is not None and _exceeds_stall_timeout(part.standing, part.status, part.behind_s)
 
 
-def _exceeds_stall_timeout(stall: Stall, status: LagStatus | None, behind_s: float | None) -> bool:
+def _exceeds_stall_timeout(stall: Stall, status: LagStatus | None, time_lag_s: float | None) -> bool:
     """Return whether a stall has lasted longer than its timeout.
 
     If the commit interval is unknown, the age of the oldest unread record also counts as stall time.
     """
     is_known = stall.paused_s is not None or status in _BLOCKED_STATUSES
-    stalled_s = stall.for_s if is_known else max(stall.for_s, behind_s or 0.0)
+    stalled_s = stall.for_s if is_known else max(stall.for_s, time_lag_s or 0.0)
     return stalled_s >= _stall_timeout_s(stall, status)
 
 

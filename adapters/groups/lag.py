@@ -312,13 +312,13 @@ class LagSeries:
         if lag and not has_unread and not self.is_off_by_one:
             samples = samples.without_lag()
         has_unread = has_unread and not (lag == 1 and self._may_be_marker)
-        behind_s, is_at_least = self._time_lag(key, ranges) if has_unread else (0.0, False)
-        self.is_late = (behind_s or 0.0) >= NORMAL_TIME_LAG_S
-        stall = self._progress.stall(behind_s) if committed > end or has_unread else None
+        time_lag_s, is_at_least = self._time_lag(key, ranges) if has_unread else (0.0, False)
+        self.is_late = (time_lag_s or 0.0) >= NORMAL_TIME_LAG_S
+        stall = self._progress.stall(time_lag_s) if committed > end or has_unread else None
         status = evaluate_status(
-            samples, is_held=is_held, behind_s=behind_s, waits=self.is_blocked_by_transaction
+            samples, is_held=is_held, time_lag_s=time_lag_s, waits=self.is_blocked_by_transaction
         )
-        status = adjust_status(status, stall, behind_s)
+        status = adjust_status(status, stall, time_lag_s)
         if committed > end:
             return GroupPartition(
                 *key, committed, end, owner, status=status, start=known_start, standing=stall
@@ -327,7 +327,7 @@ class LagSeries:
         is_doubtful = not reaches_end and committed == end - 1 and (has_unread or bool(deleted))
         return GroupPartition(
             *key, committed, end, owner, trend(samples), status, samples.lags[-1], known_start, deleted,
-            behind_s, self._throughput(), standing=stall, is_behind_at_least=is_at_least,
+            time_lag_s, self._throughput(), standing=stall, is_behind_at_least=is_at_least,
             is_off_by_one=self.is_off_by_one or (None if is_doubtful else False),
         )  # fmt: skip
 
@@ -523,23 +523,23 @@ def count_lost_records(samples: Samples) -> int | None:
 
 
 def evaluate_status(
-    samples: Samples, *, is_held: bool, behind_s: float | None, waits: bool
+    samples: Samples, *, is_held: bool, time_lag_s: float | None, waits: bool
 ) -> LagStatus | None:
     """Return a partition's lag status, or None if the samples cover too little time.
 
-    `is_held` says whether it is assigned to a member, `behind_s` is the age of the first unread record, and
+    `is_held` says whether it is assigned to a member, `time_lag_s` is the age of the first unread record, and
     `waits` says whether an open transaction starts there.
     """
     if samples.is_beyond_end:
         return LagStatus.BEYOND_END
-    if not samples.lags[-1] or (behind_s is not None and behind_s < NORMAL_TIME_LAG_S):
+    if not samples.lags[-1] or (time_lag_s is not None and time_lag_s < NORMAL_TIME_LAG_S):
         return LagStatus.OK
     if waits:
         return LagStatus.OPEN_TRANSACTION
     has_time = samples.passed_s >= MIN_WINDOW_S
-    if not is_held and (has_time or behind_s is not None) and _has_stopped(samples):
+    if not is_held and (has_time or time_lag_s is not None) and _has_stopped(samples):
         return LagStatus.STOPPED
-    return _status_from_progress(samples, behind_s) if has_time else None
+    return _status_from_progress(samples, time_lag_s) if has_time else None
 
 
 def downgrade_busy_stalls(
@@ -572,7 +572,7 @@ def downgrade_busy_stalls(
     return tuple(adjusted)
 
 
-def _status_from_progress(samples: Samples, behind_s: float | None) -> LagStatus:
+def _status_from_progress(samples: Samples, time_lag_s: float | None) -> LagStatus:
     """Return OK, REWIND, STALLED or WARNING, depending on how the offset and lag changed in the window."""
     committed, lags = samples.committed, samples.lags
     if 0 in lags:
@@ -580,7 +580,7 @@ def _status_from_progress(samples: Samples, behind_s: float | None) -> LagStatus
     if any(map(gt, committed, committed[1:])):
         return LagStatus.REWIND
     if any(map(gt, lags, lags[1:])):
-        is_falling_behind = (behind_s or 0.0) >= FAR_BEHIND_S and _grows_across_commits(samples)
+        is_falling_behind = (time_lag_s or 0.0) >= FAR_BEHIND_S and _grows_across_commits(samples)
         return LagStatus.WARNING if is_falling_behind else LagStatus.OK
     return LagStatus.STALLED if committed[0] == committed[-1] else LagStatus.WARNING
 

@@ -323,13 +323,13 @@ def _lag_problem(detail: GroupDetail, parts: Sequence[GroupPartition]) -> Proble
     """Return the warning for a group that is far behind and not catching up."""
     time_lag_s = max(part.behind_s or 0.0 for part in parts)
     since = detail.behind_since or (detail.read_at or 0.0) - time_lag_s
-    return _build_problem(ProblemKind.GROUP_BEHIND, Severity.AMBER, detail, since, behind_s=time_lag_s)
+    return _build_problem(ProblemKind.GROUP_BEHIND, Severity.AMBER, detail, since, time_lag_s=time_lag_s)
 
 
 def _no_consumers_problem(detail: GroupDetail, parts: Sequence[GroupPartition]) -> Problem:
     since, waited_s = _stopped_since(detail, parts), max(map(unread_s, parts))
     return _build_problem(
-        ProblemKind.GROUP_BEHIND, _severity(parts), detail, since, behind_s=waited_s, members=0
+        ProblemKind.GROUP_BEHIND, _severity(parts), detail, since, time_lag_s=waited_s, members=0
     )
 
 
@@ -338,7 +338,7 @@ def _stopped_group_notes(detail: GroupDetail, parts: Sequence[GroupPartition]) -
     since, waited_s = _stopped_since(detail, parts), max(map(unread_s, parts))
     has_traffic = waited_s < INACTIVE_S or any(part.pace and part.pace.written for part in parts)
     if has_traffic and (detail.read_at or 0.0) - (since or 0.0) < INACTIVE_S and not is_disposable(detail):
-        yield _build_problem(ProblemKind.GROUP_BEHIND, Severity.NOTE, detail, since, behind_s=waited_s)
+        yield _build_problem(ProblemKind.GROUP_BEHIND, Severity.NOTE, detail, since, time_lag_s=waited_s)
     elif waited_s >= INACTIVE_S or detail.stopped_at is not None:
         yield _build_problem(
             ProblemKind.GROUP_BEHIND, Severity.NOTE, detail, detail.manned_at or detail.stopped_at
@@ -350,7 +350,7 @@ def _overdue_commit_notes(detail: GroupDetail) -> Iterator[Problem]:
     if (waited_s := detail.activity.overdue_s) and not is_disposable(detail):
         since = (detail.read_at or 0.0) - waited_s
         time_lag_s = max(waited_s, as_consumed(detail).behind_s or 0.0)
-        note = _build_problem(ProblemKind.GROUP_BEHIND, Severity.NOTE, detail, since, behind_s=time_lag_s)
+        note = _build_problem(ProblemKind.GROUP_BEHIND, Severity.NOTE, detail, since, time_lag_s=time_lag_s)
         yield replace(note, about=ProblemSubject(group=detail.name, place="no-commits"))
 
 
@@ -378,14 +378,14 @@ def _build_problem(
     detail: GroupDetail,
     since: float | None,
     *,
-    behind_s: float | None = None,
+    time_lag_s: float | None = None,
     lost: int | None = None,
     members: int | None = None,
 ) -> Problem:
     """Build a problem about the group, with its lag and lag growth as the effect."""
     growth = None if detail.trend is None else round(detail.trend, 1)
-    behind_s = behind_s and behind_s // _MINUTE_S * _MINUTE_S
-    effect = ProblemImpact(records=detail.lag, growth=growth, lost=lost, behind_s=behind_s, members=members)
+    time_lag_s = time_lag_s and time_lag_s // _MINUTE_S * _MINUTE_S
+    effect = ProblemImpact(records=detail.lag, growth=growth, lost=lost, behind_s=time_lag_s, members=members)
     return Problem(kind, ProblemSubject(group=detail.name), severity, since, effect, SuggestedAction.WHY)
 
 

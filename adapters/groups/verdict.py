@@ -52,7 +52,7 @@ class Verdict(NamedTuple):
 
 def judge(detail: GroupDetail, watched_s: float | None = None, *, must_run: bool = False) -> Steps[Verdict]:
     """Return a group's progress. `watched_s` is the length of a one-off observation."""
-    stuck, stopped, behind = list[GroupPartition](), list[GroupPartition](), list[GroupPartition]()
+    stuck, stopped, lagging = list[GroupPartition](), list[GroupPartition](), list[GroupPartition]()
     lags: set[int | None] = set()
     absence_s = absent_s(detail)
     is_gone = not has_members(detail) and (absence_s is None or absence_s >= FAR_BEHIND_S)
@@ -60,14 +60,14 @@ def judge(detail: GroupDetail, watched_s: float | None = None, *, must_run: bool
         lags.update(part.lag for part in chunk)
         stuck += (part for part in chunk if part.standing and is_stuck(part, detail, watched_s))
         stopped += (part for part in chunk if is_gone and _has_stopped(part, detail))
-        behind += (part for part in chunk if (part.behind_s or 0.0) >= FAR_BEHIND_S)
+        lagging += (part for part in chunk if (part.behind_s or 0.0) >= FAR_BEHIND_S)
         yield
     if stuck := stuck + stuck_before_first_commit(detail):
         return Verdict(GroupProgress.STALLED, stuck)
     if stopped and (must_run or is_expected_back(detail) or not detail.activity.losing_ground):
         return Verdict(GroupProgress.STALLED, stopped, has_stopped=True)
-    if behind:
-        return Verdict(_trend(detail, behind, is_one_off=watched_s is not None), behind)
+    if lagging:
+        return Verdict(_trend(detail, lagging, is_one_off=watched_s is not None), lagging)
     if None in lags:
         return Verdict(GroupProgress.UNKNOWN)
     return Verdict(GroupProgress.PROGRESSING if any(lags) else GroupProgress.IDLE)
@@ -146,9 +146,9 @@ def _has_stopped(part: GroupPartition, detail: GroupDetail) -> bool:
     return has_waited and (is_first_sample or not is_still_committed(part))
 
 
-def _trend(detail: GroupDetail, behind: Sequence[GroupPartition], *, is_one_off: bool) -> GroupProgress:
+def _trend(detail: GroupDetail, lagging: Sequence[GroupPartition], *, is_one_off: bool) -> GroupProgress:
     """Judge a group that is far behind. Only commits show its speed: the lag of a finished job grows too."""
-    activity, has_just_committed = detail.activity, any(part.standing is None for part in behind)
+    activity, has_just_committed = detail.activity, any(part.standing is None for part in lagging)
     if not (has_members(detail) or is_recently_active(detail) or activity.losing_ground):
         return GroupProgress.UNKNOWN
     if activity.was_slow and activity.awaits_commit and has_finished_run(detail):

@@ -57,7 +57,7 @@ class Feed:
     @property
     def cluster_state(self) -> ClusterState:
         """Return the latest cluster state."""
-        return self.cluster.pictures.state
+        return self.cluster.pictures.picture
 
     def begin(self) -> None:
         """Start polling early, while the UI is still loading and has priority. `start` then delivers the results."""
@@ -88,7 +88,7 @@ class Feed:
         for call in pending:
             call()
 
-    def start(self, on_picture: StateCallback, say: Callable[[str], None] = lambda sentence: None) -> None:
+    def start(self, on_picture: StateCallback, say: Callable[[str], None] = lambda message: None) -> None:
         """Start delivering cluster states to `on_picture`, on the feed's thread and at most about twenty times
         a second.
         """

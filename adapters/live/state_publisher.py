@@ -144,14 +144,14 @@ class StatePublisher(SnapshotPublisher):
         screen = screen or ScreenPriority()
         super().__init__(reducer=TimelineReducer(screen=screen))
         self.problems = ProblemDetector(screen)
-        self.state = ClusterState()
+        self.picture = ClusterState()
         self._on_state = on_picture
         self._listeners: list[StateListener] = []
-        self._rates, self._groups = self.state.rates, self.state.groups
-        self._connectors = self.state.connectors
-        self._transactions, self._waiting_groups = self.state.transactions, WaitingGroups()
-        self._latency = self.state.latency
-        self._flows, self._standby = self.state.flows, StandbyMarker()
+        self._rates, self._groups = self.picture.rates, self.picture.groups
+        self._connectors = self.picture.connectors
+        self._transactions, self._waiting_groups = self.picture.transactions, WaitingGroups()
+        self._latency = self.picture.latency
+        self._flows, self._standby = self.picture.flows, StandbyMarker()
         self._uses_worker_thread = is_beside
         self._is_building = False
         """Whether the worker thread is building a state. Only that thread may use the reducer until it finishes."""
@@ -185,7 +185,7 @@ class StatePublisher(SnapshotPublisher):
         before, self._rates = self._rates, view
         for listener in self._listeners:
             listener.rates(view)
-        if not (self._uses_worker_thread and self.state.rates is before and view.is_only_later(before)):
+        if not (self._uses_worker_thread and self.picture.rates is before and view.is_only_later(before)):
             self._schedule_update()
 
     def take_groups(self, view: GroupsSnapshot) -> None:
@@ -255,7 +255,7 @@ class StatePublisher(SnapshotPublisher):
             return
         if isinstance(outcome := future.result(), Exception):
             log.error("failed to build the cluster state", exc_info=outcome)
-            outcome = self.state, False
+            outcome = self.picture, False
         deferred, self._deferred = self._deferred, []
         try:
             for work in deferred:
@@ -285,7 +285,7 @@ class StatePublisher(SnapshotPublisher):
 
         This can run on any thread, because it does not use the event loop.
         """
-        reducer, before = self.reducer, self.state
+        reducer, before = self.reducer, self.picture
         is_complete = True
         try:
             connectors = updates.connectors.connectors
@@ -325,7 +325,7 @@ class StatePublisher(SnapshotPublisher):
 
     def _publish(self, updates: _PendingUpdates, state: ClusterState, is_complete: bool) -> None:
         """Notify the listeners, publish the state if it is new, and schedule a resync if events were lost."""
-        loop, before = asyncio.get_running_loop(), self.state
+        loop, before = asyncio.get_running_loop(), self.picture
         self._next_at = loop.time() + BATCH_S
         if not is_complete and self._resync_timer is None:
             has_failed_again = loop.time() - self._resynced_at < MAX_RESYNC_DELAY_S
@@ -341,7 +341,7 @@ class StatePublisher(SnapshotPublisher):
             listener.picture(state)
         if state is before:
             return
-        self.state = state
+        self.picture = state
         if state.snapshot.is_loaded and not before.snapshot.is_loaded:
             freeze_loaded_objects()
         self._on_state(state)

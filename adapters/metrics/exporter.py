@@ -111,7 +111,7 @@ class MetricsExporter:
         rendered, groups = _group_readings(state.groups), state.groups
         while time.monotonic() < due_at:
             await _next_check()
-            latest, poller = self._cluster.pictures.state, self._cluster.groups
+            latest, poller = self._cluster.pictures.picture, self._cluster.groups
             if (
                 latest.snapshot.topics is not state.snapshot.topics
                 or latest.snapshot.brokers != state.snapshot.brokers
@@ -126,7 +126,7 @@ class MetricsExporter:
     async def _render_pages(self) -> None:
         """Render a page on a worker thread after each change, pausing in proportion to the time that it takes."""
         while True:
-            state, offsets = self._cluster.pictures.state, self._offsets.responses
+            state, offsets = self._cluster.pictures.picture, self._offsets.responses
             self._aggregate_if_large("topics", state.snapshot.topics.partition_count)
             self._aggregate_if_large("groups", _count_group_partitions(state.groups))
             read_after = time.time() - 2 * self._interval_s * self._cluster.groups.pace - STALE_GRACE_S
@@ -163,7 +163,7 @@ class MetricsExporter:
         Rendering a new page can take seconds. This method is thread-safe.
         """
         with self._lock:
-            state = self._cluster.pictures.state
+            state = self._cluster.pictures.picture
             topics, groups = state.snapshot.topics, state.groups.by_name
             deleted_topics = (
                 set()

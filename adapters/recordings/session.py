@@ -38,7 +38,7 @@ class RecordingSession:
         self._cluster = cluster
         self._recorder = Recorder(file, name, cluster.pictures.reducer, cluster.poll.rates.store)
         cluster.pictures.listen(self._recorder)
-        self._recorder.picture(cluster.pictures.state)
+        self._recorder.picture(cluster.pictures.picture)
         self._pinned: TopicMap | None = None
         self._chooses_groups = chooses_groups
         self._groups, self._wanted = EMPTY_GROUPS, NO_INTEREST
@@ -52,7 +52,7 @@ class RecordingSession:
     @property
     def problems(self) -> ProblemsSnapshot:
         """Return the cluster's current problems."""
-        return self._cluster.pictures.state.problems
+        return self._cluster.pictures.picture.problems
 
     @property
     def progress(self) -> RecorderProgress:
@@ -106,7 +106,7 @@ class RecordingSession:
 
     def _choose_groups(self) -> None:
         """Update the set of groups that are polled in detail, unless the caller selects them."""
-        state = self._cluster.pictures.state
+        state = self._cluster.pictures.picture
         if not self._chooses_groups or state.groups is self._groups:
             return
         self._groups, wanted = state.groups, select_groups(state.groups, state.problems)

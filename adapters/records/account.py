@@ -79,8 +79,8 @@ class Gap:
     @property
     def message(self) -> str:
         """Return the reason as a sentence."""
-        sentence = f"{self.reason[:1].upper()}{self.reason[1:]}."
-        return f"{self.topic}: {sentence}" if self.names_topic else sentence
+        message = f"{self.reason[:1].upper()}{self.reason[1:]}."
+        return f"{self.topic}: {message}" if self.names_topic else message
 
     def repeats(self, notes: Iterable[str]) -> bool:
         """Return whether one of the notes is this gap's message, which a note may not capitalize or punctuate."""
@@ -241,9 +241,9 @@ def _ending_gaps(view: _Read, others: Sequence[Gap]) -> list[Gap]:
         if any(gap.kind in causes for gap in others):
             return []
         kind = GapKind.TOPIC_DELETED if stopped is StopReason.DELETED else GapKind.FAILED
-        sentence = (view.sentence or "reading failed").rstrip(".")
-        is_capitalized = sentence[1:2].islower()
-        return [Gap(kind, topic, sentence[0].lower() + sentence[1:] if is_capitalized else sentence)]
+        message = (view.sentence or "reading failed").rstrip(".")
+        is_capitalized = message[1:2].islower()
+        return [Gap(kind, topic, message[0].lower() + message[1:] if is_capitalized else message)]
     if query.is_plain:
         # An interrupt is the normal end of a tail that follows.
         is_early = stopped is StopReason.INTERRUPT and not view.spec.follows

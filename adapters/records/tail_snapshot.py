@@ -162,8 +162,8 @@ class TailSnapshot:
 
     def with_conclusions(self) -> TailSnapshot:
         """Return a copy with the fields that follow from the account: `is_read_through` and the final sentence."""
-        sentence = self.account.conclusion if self.stopped is StopReason.END else self.sentence
-        return replace(self, is_read_through=self.account.is_read_through, sentence=sentence)
+        message = self.account.conclusion if self.stopped is StopReason.END else self.sentence
+        return replace(self, is_read_through=self.account.is_read_through, sentence=message)
 
     @property
     def why_incomplete(self) -> str | None:

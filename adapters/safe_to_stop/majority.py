@@ -54,13 +54,13 @@ class ControllerQuorum:
         if not stopped or len(self.able - stopped) >= needed:
             return None
         others = self.voters - stopped
-        behind = others - self.able
-        is_too_small = is_alone and not behind and len(self.voters) - 1 < needed
+        lagging = others - self.able
+        is_too_small = is_alone and not lagging and len(self.voters) - 1 < needed
         # Halfway through a disk replacement, the quorum is too small only until the controller is added again.
         grown = len(self.voters) + len(self.non_voters)
         if is_too_small and grown > quorum_majority(grown):
             return UnsafeReason(ReasonKind.NO_MAJORITY, non_voters=self.non_voters), False
-        awaited = behind if len(others) >= min(needed, len(self.voters) - 1) else ()
+        awaited = lagging if len(others) >= min(needed, len(self.voters) - 1) else ()
         replaced = tuple(voter for voter in self.replaced if voter[0] in awaited)
         reason = UnsafeReason(
             ReasonKind.NO_MAJORITY, waits_for=tuple(sorted(awaited)), replaced_voters=replaced
@@ -94,8 +94,8 @@ def controller_quorum(snapshot: ClusterSnapshot) -> ControllerQuorum:
     voters = frozenset(voter.id for voter in quorum.voters)
     replaced = tuple(sorted((voter.id, voter.directory_id or "") for voter in replaced_voters(quorum)))
     # A leader that has lost its followers keeps responding for a while (before Kafka 3.7, indefinitely).
-    behind = tuple(sorted(voters - caught_up))
-    lost = UnsafeReason(ReasonKind.NO_MAJORITY, waits_for=behind, is_so_now=True, replaced_voters=replaced)
+    lagging = tuple(sorted(voters - caught_up))
+    lost = UnsafeReason(ReasonKind.NO_MAJORITY, waits_for=lagging, is_so_now=True, replaced_voters=replaced)
     general = lost if len(caught_up) < quorum_majority(len(voters)) else None
     return ControllerQuorum(
         voters,

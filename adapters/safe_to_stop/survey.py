@@ -70,25 +70,25 @@ class PartitionReplicas:
         self, stopped: frozenset[int], remaining_isr: frozenset[int], others: frozenset[int], margin: int
     ) -> PartitionHarm | None:
         """Return the worst harm that the stop does to the partition, or None if it is harmless."""
-        total, needed, behind = len(self.replicas), self.needed, others - remaining_isr
+        total, needed, lagging = len(self.replicas), self.needed, others - remaining_isr
         is_in_sync = not stopped.isdisjoint(self.in_sync)
         if not remaining_isr and is_in_sync:
-            return PartitionHarm(ReasonKind.OFFLINE, total == 1, behind)
+            return PartitionHarm(ReasonKind.OFFLINE, total == 1, lagging)
         if needed is None:
             # With a full ISR, every min ISR allows stopping one replica: at worst it adds a warning.
             out_of_sync = self.replicas - self.in_sync
             return PartitionHarm(
-                ReasonKind.UNKNOWN, len(stopped) == 1 and not out_of_sync, behind or out_of_sync
+                ReasonKind.UNKNOWN, len(stopped) == 1 and not out_of_sync, lagging or out_of_sync
             )
         if len(remaining_isr) < needed:
             if is_in_sync:
-                awaited = behind if len(others) >= min(needed, total - 1) else _NO_BROKERS
-                return PartitionHarm(ReasonKind.REFUSES_WRITES, total <= needed and not behind, awaited)
+                awaited = lagging if len(others) >= min(needed, total - 1) else _NO_BROKERS
+                return PartitionHarm(ReasonKind.REFUSES_WRITES, total <= needed and not lagging, awaited)
             return PartitionHarm(ReasonKind.MAY_BE_THE_CURE, waits_for=stopped) if total >= needed else None
         wanted = min(needed + margin, total - 1)
         if len(remaining_isr) < wanted:
             return PartitionHarm(
-                ReasonKind.NO_MARGIN, waits_for=behind if len(others) >= wanted else _NO_BROKERS
+                ReasonKind.NO_MARGIN, waits_for=lagging if len(others) >= wanted else _NO_BROKERS
             )
         return None
 

@@ -49,11 +49,11 @@ def _parse_proxy_url(scheme: str, text: str) -> Tunnel:
         host = None
     if not host or parts.path.strip("/") or parts.query or parts.fragment:
         raise ConfigError(f"--via: expected {scheme}://HOST:PORT or {scheme}://USER:PASSWORD@HOST:PORT")
-    login = None
+    credentials = None
     if parts.username is not None:
         user, password = (urllib.parse.unquote(part or "") for part in (parts.username, parts.password))
         if max(len(user.encode()), len(password.encode())) > _MAX_CREDENTIAL_BYTES:
             raise ConfigError("--via: the username or password is too long")
-        login = ProxyLogin(user, Secret(password))
+        credentials = ProxyLogin(user, Secret(password))
     address = Address(host, port)
-    return proxy_class(f"{scheme}://{'***@' if login else ''}{address}", address, login)
+    return proxy_class(f"{scheme}://{'***@' if credentials else ''}{address}", address, credentials)

@@ -152,9 +152,9 @@ class SocksProxy(Proxy):
         size = {1: 4, 4: 16}.get(address_type) or self._read_exactly(sock, 1)[0]
         self._read_exactly(sock, size + 2)
 
-    def _authenticate(self, sock: socket.socket, login: ProxyLogin) -> None:
+    def _authenticate(self, sock: socket.socket, credentials: ProxyLogin) -> None:
         """Send the username and password (RFC 1929), and raise an error if the proxy rejects them."""
-        pair = (login.user.encode(), login.password.reveal().encode())
+        pair = (credentials.user.encode(), credentials.password.reveal().encode())
         sock.sendall(b"\x01" + b"".join(bytes([len(part)]) + part for part in pair))
         if self._read_exactly(sock, 2)[1]:
             raise self._authentication_error()

@@ -167,23 +167,23 @@ def combined_credentials(*securities: Security) -> Secret:
 
 def _revealed_credentials(security: Security) -> object:
     """Return the credentials of a security config in a comparable form, with their secrets revealed."""
-    login = security.login
-    if isinstance(login, PasswordLogin):
-        variants = (variant for variant in (login, login.other) if variant is not None)
+    credentials = security.login
+    if isinstance(credentials, PasswordLogin):
+        variants = (variant for variant in (credentials, credentials.other) if variant is not None)
         return sorted(
             (str(variant.mechanism), variant.username, variant.password.reveal()) for variant in variants
         )
-    settings: object = login
-    if isinstance(login, OAuthLogin):
-        settings = login.token_url, login.client_id, login.client_secret.reveal()
+    settings: object = credentials
+    if isinstance(credentials, OAuthLogin):
+        settings = credentials.token_url, credentials.client_id, credentials.client_secret.reveal()
     digest = credential_file_digest(security)
     return settings if digest is None else (settings, digest)
 
 
-def _fingerprint(login: Secret, salt: bytes) -> str:
+def _fingerprint(credentials: Secret, salt: bytes) -> str:
     """Return a short salted hash of the credentials."""
     return hashlib.pbkdf2_hmac(
-        "sha256", login.reveal().encode(), salt, _PBKDF2_ITERATIONS, _FINGERPRINT_BYTES
+        "sha256", credentials.reveal().encode(), salt, _PBKDF2_ITERATIONS, _FINGERPRINT_BYTES
     ).hex()
 
 

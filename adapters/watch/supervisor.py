@@ -72,9 +72,9 @@ class ClusterSupervisor:
         """Set after the first attempt to load the settings."""
 
     @property
-    def cluster_state(self) -> ClusterState:
+    def picture(self) -> ClusterState:
         """Return the latest cluster state, or an empty one while there is no connection."""
-        return _EMPTY_STATE if self._cluster is None else self._cluster.pictures.state
+        return _EMPTY_STATE if self._cluster is None else self._cluster.pictures.picture
 
     @property
     def hidden_topics(self) -> set[str]:
@@ -112,7 +112,7 @@ class ClusterSupervisor:
     @property
     def unavailable_reason(self) -> str | None:
         """Return the reason why there is no current cluster state, or None if the state is current."""
-        cluster, state = self._cluster, self.cluster_state
+        cluster, state = self._cluster, self.picture
         if (access_error := self.access_error) is not None or cluster is None:
             return access_error or NO_RESPONSE_YET
         if LATEST_CHANGES in state.problems.not_known:
@@ -209,7 +209,8 @@ class ClusterSupervisor:
             (address, address.login) for address in cluster.target.connect if address.login is not None
         )
         workers = [
-            ConnectAuthTracker(self._store, address, login, time.time()) for address, login in with_logins
+            ConnectAuthTracker(self._store, address, credentials, time.time())
+            for address, credentials in with_logins
         ]
         self._cluster, wait_s, is_connected = cluster, 0.0, False
         try:

@@ -209,7 +209,7 @@ class ClusterWatcher:
         )
         cluster.groups.use_ledger(self._active_groups.ledger)
         async with asyncio.TaskGroup() as tasks:
-            tasks.create_task(self._active_groups.run(lambda: cluster.pictures.state))
+            tasks.create_task(self._active_groups.run(lambda: cluster.pictures.picture))
             tasks.create_task(supervise_watch("metrics", self._exporter.run, cluster.pictures))
             if (recording := self.orders.recording) is not None:
                 tasks.create_task(
@@ -218,7 +218,7 @@ class ClusterWatcher:
 
     def tick(self, now: float) -> None:
         """Evaluate the latest cluster state once, and update the alerts, health history and health metrics."""
-        state, unavailable_reason = self.sight.cluster_state, self.sight.unavailable_reason
+        state, unavailable_reason = self.sight.picture, self.sight.unavailable_reason
         if unavailable_reason is not None:
             self._unavailable_at = time.monotonic()
         watched_s = time.monotonic() - self._unavailable_at
@@ -329,8 +329,8 @@ class ClusterWatcher:
 
     def _has_gap_without_alert(self) -> bool:
         """Return whether something is unknown that has no `watcher-blind` alert, such as the controller."""
-        gaps = set(self.sight.cluster_state.problems.not_known).difference(*causes.PARTS.values())
-        gaps |= causes.unsupported_gaps(self.sight.cluster_state)
+        gaps = set(self.sight.picture.problems.not_known).difference(*causes.PARTS.values())
+        gaps |= causes.unsupported_gaps(self.sight.picture)
         return bool(gaps) and not self._limits.ignores_key(BLIND)
 
     def _update_health(self, state: ClusterState, unavailable_reason: str | None, now: float) -> None:

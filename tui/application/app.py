@@ -358,8 +358,8 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
     def update_subscriptions(self) -> None:
         """Report to the feed which topics and groups are visible and which topics must retain their history."""
         self._visible_topics.follow(self.pages.view)
-        if remark := self._pins.follow(self.page_stack.places, self.pages.pinned_topics()):
-            self.say(remark)
+        if note := self._pins.follow(self.page_stack.places, self.pages.pinned_topics()):
+            self.say(note)
 
     def tick(self) -> None:
         """Run the once-per-second update: apply any pending state and refresh time-dependent text."""

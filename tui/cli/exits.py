@@ -144,15 +144,15 @@ def report_internal_error(error: Exception) -> ExitCode:
     return ExitCode.NO_CONNECTION
 
 
-def print_error(sentence: str) -> None:
+def print_error(message: str) -> None:
     """Print a sanitised message to standard error with the prefix `ktui: `, preserving its line breaks."""
-    lines = map(safe, sentence.splitlines())
+    lines = map(safe, message.splitlines())
     write_error(fit_text("ktui: " + "\n".join(lines), sys.stderr) + "\n")
 
 
-def print_note(sentence: str) -> None:
+def print_note(message: str) -> None:
     """Print an informational note to standard error."""
-    print_error(f"note: {sentence}")
+    print_error(f"note: {message}")
 
 
 def write_error(text: str) -> None:

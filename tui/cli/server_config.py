@@ -46,8 +46,8 @@ def server_config_notes(target: ConnectionConfig, path: str) -> Iterator[str]:
         used = f"controller {other}"
     yield f"Using the broker's own {used} from {path}. {mode}."
     if target.zookeeper and not target.zk_config:
-        login = ServerProperties(path).zookeeper_login()
-        if login is not None and (reason := unusable_reason(login)):
+        module = ServerProperties(path).zookeeper_login()
+        if module is not None and (reason := unusable_reason(module)):
             yield f"Reading ZooKeeper without SASL, because {reason}."
 
 

@@ -224,13 +224,13 @@ class ClustersApp(NotifyingApp, ThemedApp[NextAction]):
         names = [summary.name for summary in shown]
         selected = list_state.chosen if list_state.chosen in names else next(iter(names), None)
         hidden_count = len(self._known.hidden_profiles)
-        remarks = (
+        notes = (
             list_state.filter and f"/{safe(list_state.filter)}",
             list_state.order,
             hidden_count and f"{hidden_count} hidden",
         )
         self._facts = replace(
-            facts, shown=shown, selected=selected, remarks=[str(remark) for remark in remarks if remark]
+            facts, shown=shown, selected=selected, remarks=[str(note) for note in notes if note]
         )
         width, height = self._board.size
         if width and height:

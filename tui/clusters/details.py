@@ -131,11 +131,9 @@ def others_panel(
     lines: list[Line] = [(TextRun(f"{fit(name, name_width)}  ", Tone.TITLE), *step) for name, step in steps][
         :rows
     ]
-    remarks = ["Each cluster uses its own credentials. This list is read-only."]
-    remarks += (
-        [] if has_watcher else ["Run ktui watch to keep 24 hours of history while this list is closed."]
-    )
-    hint_lines = [part for remark in remarks for part in wrap_line((TextRun(remark, Tone.MUTED),), width)]
+    notes = ["Each cluster uses its own credentials. This list is read-only."]
+    notes += [] if has_watcher else ["Run ktui watch to keep 24 hours of history while this list is closed."]
+    hint_lines = [part for note in notes for part in wrap_line((TextRun(note, Tone.MUTED),), width)]
     if len(lines) + len(hint_lines) < rows:
         lines += [*([()] if lines else []), *hint_lines]
     return Panel((TextRun("Other clusters", Tone.TITLE),), (), tuple(map(PanelRow, lines)))

@@ -133,7 +133,7 @@ def _title_line(facts: ClusterListData, width: int) -> Line:
     """Return the title line with the health counts and the time. The counts ignore the filter."""
     everything = facts.everything
     left: Line = (TextRun(counted(len(everything), "cluster"), Tone.TITLE),)
-    left += tuple(TextRun(f"   {remark}", Tone.MUTED) for remark in facts.remarks)
+    left += tuple(TextRun(f"   {note}", Tone.MUTED) for note in facts.remarks)
     right: list[TextRun] = []
     if unhealthy := [summary.health for summary in everything if summary.needs_attention]:
         text = f"{len(unhealthy)} {'needs' if len(unhealthy) == 1 else 'need'} attention   "

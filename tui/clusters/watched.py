@@ -134,7 +134,7 @@ class WatchedCluster:
             """Update the history periodically, because an unresponsive cluster publishes no new states."""
             while True:
                 await asyncio.sleep(SAVE_INTERVAL_S)
-                self._handle_state(feed, cluster.pictures.state)
+                self._handle_state(feed, cluster.pictures.picture)
 
         feed.submit(update_history)
 
@@ -174,7 +174,7 @@ class WatchedCluster:
 
         async def handle_latest_state(cluster: LiveCluster) -> None:
             """Update the summary from the latest cluster state."""
-            self._handle_state(feed, cluster.pictures.state)
+            self._handle_state(feed, cluster.pictures.picture)
 
         feed.submit(handle_latest_state)
 

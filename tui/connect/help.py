@@ -32,5 +32,5 @@ _LINES: Final[tuple[Line, ...]] = (
 
 def connect_help() -> Notice:
     """Return the dialog that explains the choices and the accepted address formats."""
-    sentence = "Browsing never changes a cluster. ktui shows you a plan before it makes any change."
-    return Notice("Help", sentence, _LINES)
+    message = "Browsing never changes a cluster. ktui shows you a plan before it makes any change."
+    return Notice("Help", message, _LINES)

@@ -199,14 +199,16 @@ def _security_fields(client: Mapping[str, str]) -> Iterator[tuple[str, str]]:
     for field, names in _STORE_SETTINGS.items():
         if value := next((client[name] for name in names if client.get(name)), ""):
             yield field, value
-    login = {name: value for name, value in client.items() if name.startswith("sasl.")}
-    if not login:
+    security_fields = {name: value for name, value in client.items() if name.startswith("sasl.")}
+    if not security_fields:
         return
-    if (module := _MODULE.search(login.get("sasl.jaas.config", ""))) and "sasl.mechanism" not in login:
+    if (
+        module := _MODULE.search(security_fields.get("sasl.jaas.config", ""))
+    ) and "sasl.mechanism" not in security_fields:
         # The cluster reports later which SCRAM mechanism it supports.
-        login["sasl.mechanism"] = "PLAIN" if module["name"] == "Plain" else "SCRAM-SHA-512"
+        security_fields["sasl.mechanism"] = "PLAIN" if module["name"] == "Plain" else "SCRAM-SHA-512"
     escapes = str.maketrans({"\\": r"\\", "\n": r"\n", "\r": r"\r"})
-    lines = "\n".join(f"{name}={value.translate(escapes)}" for name, value in login.items())
+    lines = "\n".join(f"{name}={value.translate(escapes)}" for name, value in security_fields.items())
     try:
         credentials = parse_security(f"security.protocol=SASL_PLAINTEXT\n{lines}", "pasted text").login
     except ConfigError as error:  # Its line numbers refer to the generated text, not the pasted one.

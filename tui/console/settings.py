@@ -115,8 +115,8 @@ class ConsoleSettings:
     @property
     def cluster_label(self) -> tuple[str, str | None]:
         """The name of the cluster in a dialog, and the remark after it."""
-        remarks = (self.environment, "safeguards not active" if self.skips_safeguards else None)
-        return self.shown_name, ", ".join(filter(None, remarks)) or None
+        notes = (self.environment, "safeguards not active" if self.skips_safeguards else None)
+        return self.shown_name, ", ".join(filter(None, notes)) or None
 
     @property
     def may_change(self) -> bool:

@@ -79,10 +79,10 @@ def unread_failures(stats: KeyStats, since: float) -> list[ReadFailure]:
     ]
 
 
-def summary_lines(stats: KeyStats, width: int | None, *, remark: str = "") -> list[Line]:
-    """Return the labelled lines that summarise a sample, wrapped to `width`. `remark` follows the sample's size."""
+def summary_lines(stats: KeyStats, width: int | None, *, note: str = "") -> list[Line]:
+    """Return the labelled lines that summarise a sample, wrapped to `width`. `note` follows the sample's size."""
     lines: list[Line] = []
-    for label, text, tone in _facts(stats, remark) if stats.records_read else ():
+    for label, text, tone in _facts(stats, note) if stats.records_read else ():
         body: Line = (TextRun(text, tone),)
         for index, part in enumerate(
             (body,) if width is None else wrap_line(body, max(20, width - _LABEL_WIDTH))

@@ -136,12 +136,12 @@ def _describe_threads(threads: str, idle: float | None, activity: Activity, queu
 
 def describe_load(activity: Activity) -> str:
     """Name the topics and clients with the most incoming bytes, or return an empty string if they are unknown."""
-    sentences = []
+    messages = []
     for noun, shares in (("topic", activity.topic_shares), ("client", activity.client_shares)):
         named = [f"{safe(name)} {share:.0%}" for name, share in shares[:_MAX_NAMES] if share >= _MIN_SHARE]
         if named:
-            sentences.append(f"Bytes in by {noun}: {', '.join(named)}.")
-    return " ".join(sentences)
+            messages.append(f"Bytes in by {noun}: {', '.join(named)}.")
+    return " ".join(messages)
 
 
 def not_checked(latencies: Iterable[BrokerLatency]) -> list[str]:

@@ -41,7 +41,7 @@ def dual_write_status(snapshot: ClusterSnapshot, now: float) -> tuple[str, Tone]
         return "nothing has been copied to ZooKeeper yet", Tone.WARN
     parts = [f"ZooKeeper is at offset {number(migration.copied_offset)}"]
     last = None if quorum is None else quorum.high_watermark - 1
-    behind = 0 if last is None else max(0, last - migration.copied_offset)
+    lag = 0 if last is None else max(0, last - migration.copied_offset)
     if last is not None:
         parts[0] += f" of {number(last)}"
     if migration.copied_at is None:
@@ -51,7 +51,7 @@ def dual_write_status(snapshot: ClusterSnapshot, now: float) -> tuple[str, Tone]
         return ", ".join([*parts, "age unknown: the controller's clock is ahead"]), Tone.WARN
     is_old = copy_age_s > MAX_DUAL_WRITE_AGE_S
     if last is not None:
-        parts.append(f"{counted(behind, 'record')} behind" if is_old else "keeping up")
+        parts.append(f"{counted(lag, 'record')} behind" if is_old else "keeping up")
     parts.append(f"written {age(copy_age_s)} ago")
     return ", ".join(parts), Tone.WARN if is_old else Tone.NORMAL
 

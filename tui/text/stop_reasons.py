@@ -84,18 +84,18 @@ def _describe_no_majority(reason: UnsafeReason) -> str:
     if reason.non_voters:
         steps = ", then ".join(map(add_voter_step, reason.non_voters))
         return f"the quorum would lose its majority; first add {format_nodes(reason.non_voters, 'controller')}: {steps}"
-    behind = [node for node in reason.waits_for if node not in dict(reason.replaced_voters)]
+    lagging = [node for node in reason.waits_for if node not in dict(reason.replaced_voters)]
     replaced = "".join(
         f"; controller {node} has a new disk and no longer votes: {', then '.join(replace_voter_steps(node, old))}"
         for node, old in reason.replaced_voters
     )
     if reason.is_so_now:
-        missing = f": start {format_nodes(behind, 'controller')}" if behind else ""
+        missing = f": start {format_nodes(lagging, 'controller')}" if lagging else ""
         return f"there is no active controller, so no partition would get a new leader{missing}{replaced}"
-    if not behind:
+    if not lagging:
         return f"the quorum would lose its majority{replaced or ': do not stop these nodes at the same time'}"
-    verb = "has" if len(behind) == 1 else "have"
-    return f"the quorum would lose its majority until {format_nodes(behind, 'controller')} {verb} caught up{replaced}"
+    verb = "has" if len(lagging) == 1 else "have"
+    return f"the quorum would lose its majority until {format_nodes(lagging, 'controller')} {verb} caught up{replaced}"
 
 
 def _describe_needed_for_recovery(reason: UnsafeReason) -> str:

@@ -423,7 +423,7 @@ class View(Vertical):
         if filtered and not is_right:
             segments.append(StatusSegment((TextRun("esc to clear", Tone.MUTED),), rank=2))
         segments.append(StatusSegment(breadcrumb_line(self.places), rank=1, grow_right=True))
-        segments += [StatusSegment(remark, grow_right=True) for remark in self.remarks()]
+        segments += [StatusSegment(note, grow_right=True) for note in self.remarks()]
         self.title_line.show(segments)
 
     def faults(self) -> Sequence[ReadFailure]:

@@ -165,8 +165,8 @@ class FieldRow(Vertical):
             self._note.show((tuple(part for run in runs for part in (TextRun(", ", Tone.MUTED), run))[1:],))
         else:
             is_default = bool(self.spec.origin) and self.value == self.spec.value
-            remark = self.spec.origin if is_default else self.spec.hint
-            self._note.show((line(TextRun(remark, Tone.MUTED)),))
+            note = self.spec.origin if is_default else self.spec.hint
+            self._note.show((line(TextRun(note, Tone.MUTED)),))
 
     def on_descendant_blur(self, event: events.DescendantBlur) -> None:
         """Mark the field as touched when it loses focus, so that its errors are shown."""

@@ -51,19 +51,19 @@ def plan_facts(change: SendBack, choice: SendBackSelection) -> Iterator[str]:
 
 def describe_already_sent(change: SendBack, choice: SendBackSelection) -> str:
     """Return a message that says where the skipped dead letters were sent before, and how to send them again."""
-    sentences = [
+    messages = [
         f"{_already_sent_text(topic, count)}." for topic, count in choice.sent_before_to.most_common()
     ]
     if change.only is not None:
-        sentences.append("Use --resend to send the record again.")
+        messages.append("Use --resend to send the record again.")
     elif choice.sent_elsewhere:
-        sentences.append(f"Use --resend to also send them to {change.to or 'the source topic'}.")
+        messages.append(f"Use --resend to also send them to {change.to or 'the source topic'}.")
         if unknown := choice.sent_before_to[None]:
-            sentences.append(
+            messages.append(
                 f"--resend also sends the {format_dead_letter_count(unknown)} with no recorded target, "
                 "which may create duplicates."
             )
-    return " ".join(sentences)
+    return " ".join(messages)
 
 
 def retry_topic_hints(choice: SendBackSelection, topics: TopicMap) -> Iterator[str]:

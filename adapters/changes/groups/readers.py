@@ -241,9 +241,9 @@ def consumer_warnings(readers: Sequence[ReadingGroup] | None) -> Iterator[str]:
     if active := [_describe_group(reader) for reader in readers if reader.is_active]:
         yield f"{CONSUMED_BY} {first_few(active, _MAX_NAMED_GROUPS)}."
     stopped = sorted((one for one in readers if not one.is_active), key=lambda one: -(one.lag or 0))
-    if behind := [f"{one.group} (lag {_format_lag(one)})" for one in stopped if one.lag]:
+    if lagging := [f"{one.group} (lag {_format_lag(one)})" for one in stopped if one.lag]:
         subject = "Other groups" if active else "Groups"
-        yield f"{subject} that will lose unread records: {first_few(behind, _MAX_NAMED_GROUPS)}."
+        yield f"{subject} that will lose unread records: {first_few(lagging, _MAX_NAMED_GROUPS)}."
     doubtful = (one for one in stopped if one.lag is None or (one.has_uncommitted and not one.lag))
     if unmeasured := [f"{one.group} (lag unknown)" for one in doubtful]:
         yield f"Groups that may lose unread records: {first_few(unmeasured, _MAX_NAMED_GROUPS)}."

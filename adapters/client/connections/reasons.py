@@ -169,8 +169,8 @@ def describe_sasl_error(error: BaseException, security: Security, offered: Seque
     """
     if isinstance(error, OSError | EOFError):
         return None
-    login = security.login
-    mechanism = login.mechanism if login is not None else ""
+    credentials = security.login
+    mechanism = credentials.mechanism if credentials is not None else ""
     match getattr(error, "errno", None):
         case 33:
             listed = ", ".join(printable(name) for name in offered) or "none"
@@ -180,7 +180,7 @@ def describe_sasl_error(error: BaseException, security: Security, offered: Seque
         case code if code == SASL_AUTHENTICATION_FAILED:
             message = error.args[0] if error.args else None
             reason = printable(message) if isinstance(message, str) and message else "authentication failed"
-            return reason + (_password_hint(login) if isinstance(login, PasswordLogin) else "")
+            return reason + (_password_hint(credentials) if isinstance(credentials, PasswordLogin) else "")
     if isinstance(error, TokenError):
         return str(error)
     if type(error).__name__ == "IncompatibleBrokerVersion":
@@ -188,11 +188,11 @@ def describe_sasl_error(error: BaseException, security: Security, offered: Seque
     return "malformed authentication response"
 
 
-def _password_hint(login: PasswordLogin) -> str:
+def _password_hint(credentials: PasswordLogin) -> str:
     """Return a clause about invisible characters or the encoding of rejected credentials, or an empty string."""
-    if (stray := describe_stray_whitespace(login.password)) is not None:
+    if (stray := describe_stray_whitespace(credentials.password)) is not None:
         return f"; the password {stray}"
-    return _ENCODING_HINT if login.other else ""
+    return _ENCODING_HINT if credentials.other else ""
 
 
 def describe_disconnect(error: BaseException, security: Security, *, is_first: bool) -> str:

@@ -153,12 +153,12 @@ class Transport(AIOKafkaConnection):  # type: ignore[misc]
 
     async def authenticate(self) -> None:
         """Authenticate with SASL, using the current credentials, which may have changed since connecting."""
-        login = self._connector.security.login
-        assert login is not None
-        self._sasl_mechanism = login.mechanism.value
-        if isinstance(login, PasswordLogin):
-            self._sasl_plain_username = login.username
-            self._sasl_plain_password = login.password.reveal()
+        credentials = self._connector.security.login
+        assert credentials is not None
+        self._sasl_mechanism = credentials.mechanism.value
+        if isinstance(credentials, PasswordLogin):
+            self._sasl_plain_username = credentials.username
+            self._sasl_plain_password = credentials.password.reveal()
             self.is_password_sent = True
         elif self._connector.tokens is not None:
             self.waits_for_token = True
@@ -216,9 +216,9 @@ class Transport(AIOKafkaConnection):  # type: ignore[misc]
         """Return the authenticator that aiokafka uses for Kerberos."""
         from ktui._adapters.authentication.kerberos import KerberosAuthenticator
 
-        login = self._connector.security.login
-        assert isinstance(login, KerberosLogin)
-        self.kerberos = KerberosAuthenticator(login, self._host)
+        credentials = self._connector.security.login
+        assert isinstance(credentials, KerberosLogin)
+        self.kerberos = KerberosAuthenticator(credentials, self._host)
         return self.kerberos
 
     def closing_reason(self, cause: BaseException) -> str:

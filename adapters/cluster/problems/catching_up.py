@@ -189,14 +189,14 @@ def _healthy_brokers(snapshot: ClusterSnapshot) -> set[int]:
 
 
 def _isolated_brokers(
-    snapshot: ClusterSnapshot, running: set[int], behind: set[int]
+    snapshot: ClusterSnapshot, running: set[int], lagging: set[int]
 ) -> Mapping[int, Isolation]:
     """Return the isolated brokers. A single broker that lags, as after each restart, needs no look at the links."""
     stale = {broker for broker in running if cut_off_since(snapshot, broker) is not None}
     if snapshot.mode is Mode.ZOOKEEPER and snapshot.controller is not None and len(stale) > 1:
         stale.add(snapshot.controller.id)  # It is the common end of their broken links.
-    cut_off = stale & behind
-    return find_isolated_brokers(snapshot.topics, running, cut_off) if cut_off or len(behind) > 1 else {}
+    cut_off = stale & lagging
+    return find_isolated_brokers(snapshot.topics, running, cut_off) if cut_off or len(lagging) > 1 else {}
 
 
 def _split_by_isolation(

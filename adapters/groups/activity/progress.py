@@ -151,15 +151,15 @@ class Progress:
         if self.pause_s is None and pause_s is not None:
             self.pause_s, self.is_whole = pause_s, True
 
-    def stalled_since(self, behind_s: float | None) -> float:
+    def stalled_since(self, time_lag_s: float | None) -> float:
         """Return the time of the last commit or of the first unread record, whichever is later."""
-        if self.committed_at is None or behind_s is None:
+        if self.committed_at is None or time_lag_s is None:
             return self.waiting_since
-        return min(self.waiting_since, max(self.committed_at, self.sampled_at - behind_s))
+        return min(self.waiting_since, max(self.committed_at, self.sampled_at - time_lag_s))
 
-    def stall(self, behind_s: float | None) -> Stall | None:
+    def stall(self, time_lag_s: float | None) -> Stall | None:
         """Return the current stall. It restarts once when members return, unless they are stuck or crashing."""
-        since, group = self.stalled_since(behind_s), self.interruptions
+        since, group = self.stalled_since(time_lag_s), self.interruptions
         returns = group.returns_after(since)
         if (
             returns

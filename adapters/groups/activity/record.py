@@ -96,11 +96,11 @@ class GroupRecord:
         if detail.parts is None:
             return detail
         parts = yield from select_consumed(detail)
-        behind_s = as_consumed(detail).behind_s
-        if behind_s is not None and behind_s < FAR_BEHIND_S and not detail.is_behind_at_least:
+        time_lag_s = as_consumed(detail).behind_s
+        if time_lag_s is not None and time_lag_s < FAR_BEHIND_S and not detail.is_behind_at_least:
             self.is_slow = False
         activity = ActivitySummary(needs_members=self.unstarted.needs_members, loss=self.loss)
-        if behind_s is not None and behind_s < NORMAL_TIME_LAG_S and not self.unstarted.waiting:
+        if time_lag_s is not None and time_lag_s < NORMAL_TIME_LAG_S and not self.unstarted.waiting:
             self.ground, self.lasting, self.interruptions.resumptions = {}, (), 0
             return replace(
                 detail, past=self.lags, activity=NO_ACTIVITY if activity == NO_ACTIVITY else activity
@@ -111,7 +111,7 @@ class GroupRecord:
             is_recent = (detail.read_at or 0.0) - resumed_at < CHURN_STALL_TIMEOUT_S
             activity = activity._replace(resumed_at=resumed_at, is_settling=is_recent)
         detail = replace(detail, past=self.lags, activity=activity)
-        if behind_s is None or behind_s >= FAR_BEHIND_S:
+        if time_lag_s is None or time_lag_s >= FAR_BEHIND_S:
             verdict = yield from judge(detail)
             if verdict.progress is GroupProgress.LOSING_GROUND:
                 self.is_slow = True

@@ -95,10 +95,10 @@ class PartitionInspector:
         `held_from` is the time since which the assignments have been unchanged.
         """
         self._prune_caches({part.key for part in parts})
-        behind = await run_steps(_lagging_partitions(parts))
-        chosen = behind[:MAX_INSPECTED_PARTITIONS]
+        lagging = await run_steps(_lagging_partitions(parts))
+        chosen = lagging[:MAX_INSPECTED_PARTITIONS]
         unknown: dict[str, str] = {}
-        skipped = sum(part.lag > 0 for part in behind[MAX_INSPECTED_PARTITIONS:])
+        skipped = sum(part.lag > 0 for part in lagging[MAX_INSPECTED_PARTITIONS:])
         if skipped:
             unknown["records"] = (
                 f"{skipped} more lagging {'partition was' if skipped == 1 else 'partitions were'} not inspected"

@@ -129,7 +129,7 @@ def _skipped_records(facts: GroupFacts, part: PartitionFacts) -> int:
     return max(0, round(jump.deleted(start) - jump.step))
 
 
-def _possible_losses(facts: GroupFacts) -> dict[PartitionFacts, Jump]:
+def possible_losses(facts: GroupFacts) -> dict[PartitionFacts, Jump]:
     """Return the jumps over records that may have been deleted either before or after they were consumed."""
     if facts.standby_of is not None:  # MirrorMaker syncs offsets in irregular steps.
         return {}

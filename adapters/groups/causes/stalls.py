@@ -109,7 +109,7 @@ def is_off_by_one(facts: GroupFacts) -> bool:
     return short >= MIN_OFF_BY_ONE_PARTITIONS
 
 
-def _rests_off_by_one(facts: GroupFacts) -> bool:
+def rests_off_by_one(facts: GroupFacts) -> bool:
     """Return whether the evidence of off-by-one commits is strong enough to advise changing the consumer.
 
     Between two commits, a healthy group can also be one record short everywhere. So each offset must have been

@@ -66,7 +66,7 @@ def throughput_if_falling_behind(parts: Sequence[PartitionFacts], now: float) ->
 
 def _throughput_from_rare_commits(parts: Sequence[PartitionFacts], now: float) -> MemberThroughput | None:
     """Compare the latest commits with the current produce rate, if they are too far apart for the window."""
-    written, read, is_behind = 0.0, 0.0, False
+    written, read, is_lagging = 0.0, 0.0, False
     for part in parts:
         if (pause_s := part.usual_pause_s) is None or pause_s < WINDOW_S / MIN_COMMITS:
             return None
@@ -76,8 +76,8 @@ def _throughput_from_rare_commits(parts: Sequence[PartitionFacts], now: float) -
             read + (last.offset - first.offset) / max(pause_s, last.at - first.at),
         )
         written_at = part.unread and part.unread.at
-        is_behind |= written_at is not None and now - written_at >= max(WINDOW_S, 2 * pause_s)
-    return MemberThroughput(written, read, None) if is_behind and 0 < read < _SLOW_SHARE * written else None
+        is_lagging |= written_at is not None and now - written_at >= max(WINDOW_S, 2 * pause_s)
+    return MemberThroughput(written, read, None) if is_lagging and 0 < read < _SLOW_SHARE * written else None
 
 
 def has_enough_commits(times: Sequence[float]) -> bool:

@@ -62,10 +62,10 @@ def find_throughput_causes(facts: GroupFacts) -> Iterator[Finding]:
         for part in member.lagging_partitions(facts.now):
             if _is_hot(facts, part):
                 yield _hot_partition_finding(facts, part, member.pace)
-    if behind := _uniformly_slow_members(facts):
-        would_help = _would_more_members_help(facts, behind)
+    if lagging := _uniformly_slow_members(facts):
+        would_help = _would_more_members_help(facts, lagging)
         yield _slow_members_finding(
-            facts, behind, LagCause.TOO_FEW_MEMBERS if would_help else LagCause.TOO_SLOW
+            facts, lagging, LagCause.TOO_FEW_MEMBERS if would_help else LagCause.TOO_SLOW
         )
 
 

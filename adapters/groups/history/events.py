@@ -45,10 +45,10 @@ def group_events(history: GroupHistory) -> tuple[GroupEvent, ...]:
     found = [
         event for event in _generation_events(history.past.generations) if event.at_ms >= history.since_ms
     ]
-    for behind in history.behind:
-        found.append(GroupEvent(behind.began_ms, GroupEventKind.FELL_BEHIND, lag=behind.peak.lag))
-        if behind.ended_ms is not None:
-            found.append(GroupEvent(behind.ended_ms, GroupEventKind.CAUGHT_UP))
+    for period in history.behind:
+        found.append(GroupEvent(period.began_ms, GroupEventKind.FELL_BEHIND, lag=period.peak.lag))
+        if period.ended_ms is not None:
+            found.append(GroupEvent(period.ended_ms, GroupEventKind.CAUGHT_UP))
     return tuple(sorted(found, key=lambda event: event.at_ms))
 
 

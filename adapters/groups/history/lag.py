@@ -112,7 +112,7 @@ async def compute_history(
     lags = _LagCalculator(past, PastEnds(pool, topics, past.commits), NextRecords(pool, topics), grace_ms)
     points = await lags.points_at(_sample_times(first, past))
     lags.lookup_limit = lags.ends.requested + MAX_SEARCH_LOOKUPS
-    behind = await _find_lag_periods(lags, points)
+    periods = await _find_lag_periods(lags, points)
     newest, doubts = await _check_newest(lags, past, points[-1])
     if uncommitted := await lags.ends.may_have_records(_without_commit(past, topics)):
         doubts.append(
@@ -124,7 +124,7 @@ async def compute_history(
             f"only {seconds}s of history is available, and at least {grace_ms // 1000}s is required"
         )
     errors = (*lags.ends.errors, *_hidden_topic_errors(past, topics))
-    return GroupHistory(past, since_ms, (*points[:-1], newest), behind, errors, tuple(doubts))
+    return GroupHistory(past, since_ms, (*points[:-1], newest), periods, errors, tuple(doubts))
 
 
 def _without_commit(past: GroupLog, topics: TopicMap) -> list[TopicPartition]:

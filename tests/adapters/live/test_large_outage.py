@@ -66,6 +66,6 @@ async def test_each_of_many_stuck_groups_and_failed_connectors_is_a_problem():
         GroupsSnapshot(is_listed=True, listed=tuple(listed.values()), by_name=listed, details=details)
     )
     publisher.take_connectors(ConnectorsSnapshot(connectors))
-    await seconds_until(lambda: publisher.state.problems.of(ProblemKind.TASK_FAILED))
+    await seconds_until(lambda: publisher.picture.problems.of(ProblemKind.TASK_FAILED))
     kinds = (ProblemKind.GROUP_STUCK, ProblemKind.TASK_FAILED)
-    assert [len(publisher.state.problems.of(kind)) for kind in kinds] == [1_000, 500]
+    assert [len(publisher.picture.problems.of(kind)) for kind in kinds] == [1_000, 500]

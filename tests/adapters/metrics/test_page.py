@@ -234,7 +234,7 @@ async def test_deleted_topics_and_groups_are_filtered_out_of_the_cached_metrics_
 
     def served(snapshot: ClusterSnapshot, groups: str) -> list[str]:
         """Return the lines served for the cluster alone and alongside another cluster."""
-        cluster.pictures.state = ClusterState(snapshot, groups=view(*map(listed, groups)))
+        cluster.pictures.picture = ClusterState(snapshot, groups=view(*map(listed, groups)))
         pieces = [
             *response_pieces([exporter.current_page()]),
             *response_pieces([exporter.current_page(), {}]),
@@ -304,7 +304,7 @@ async def test_topics_and_groups_are_aggregated_separately_and_the_switch_is_log
     snapshot = kraft([topic("orders", [partition(index, (1, 2, 3)) for index in range(partitions)])])
     state, log = ClusterState(snapshot, groups=view(*map(listed, details), details=details)), []
     poller = SimpleNamespace(pace=1, view=state.groups, is_mid_cycle=False)
-    cluster = SimpleNamespace(pool=None, pictures=SimpleNamespace(state=state), groups=poller)
+    cluster = SimpleNamespace(pool=None, pictures=SimpleNamespace(picture=state), groups=poller)
     exporter = MetricsExporter(cluster, "c", interval_s=0.1, log=log.append)
     with suppress(TimeoutError):
         await asyncio.wait_for(exporter._render_pages(), 3)

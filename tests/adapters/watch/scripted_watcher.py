@@ -45,7 +45,7 @@ class Pager(Receiver):
 class ScriptedSupervisor:
     def __init__(self, limits: ProblemLimits) -> None:
         self.limits = limits
-        self.cluster_state = ClusterState()
+        self.picture = ClusterState()
         self.unavailable_reason: str | None = None
         self.access_error = None
         self.hidden_topics: set[str] = set()
@@ -98,7 +98,7 @@ class ScriptedWatcher(ClusterWatcher):
             judge = ProblemDetector()
             judge.limits = self.script.limits
             shown = ClusterState(shown, problems=judge.check(shown, now=self.now))
-        self.script.cluster_state, before = shown, len(self.news)
+        self.script.picture, before = shown, len(self.news)
         for _ in range(0, seconds, 10):
             super().tick(self.now)
             self.now += 10

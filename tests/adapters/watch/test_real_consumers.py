@@ -9,7 +9,7 @@ from typing import Final
 
 import pytest
 
-from ktui._adapters.groups.causes.rules import _possible_losses, diagnose_lag
+from ktui._adapters.groups.causes.rules import diagnose_lag, possible_losses
 from ktui._adapters.live.problem_detector import ProblemDetector
 from ktui._adapters.live.state_publisher import ClusterState
 from ktui._adapters.problems.limits import NO_LIMITS, ProblemLimits
@@ -141,7 +141,7 @@ def test_group_why_counts_the_members_that_left_after_the_last_commit(name: str,
 )
 def test_group_why_finds_no_cause_for_a_healthy_group(name: str) -> None:
     for facts in (diagnose(name, at) for at in range(400, 1_000, 97)):
-        assert (diagnose_lag(facts), _possible_losses(facts)) == ((), {})
+        assert (diagnose_lag(facts), possible_losses(facts)) == ((), {})
 
 
 def last_state(directory: Path, start: float, end: float, *names: str) -> ClusterState:

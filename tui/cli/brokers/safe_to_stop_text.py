@@ -109,12 +109,12 @@ def _format_answer(verdict: StopVerdict) -> str:
     """Return the verdict's answer as text, with a remark on an outage, a node that is down or the active controller."""
     if verdict.may_stop and verdict.is_away:
         return "yes, it is already down"
-    remarks = [label] if (label := outage_label(verdict)) else []
+    notes = [label] if (label := outage_label(verdict)) else []
     is_only_voter = verdict.controllers_left is not None and verdict.controllers_left[1] == 1
     if verdict.is_active and not is_only_voter:
         order = "last" if verdict.role is NodeRole.BROKER else "after the other controllers"
-        remarks.append(f"stop it {order} because it is the active controller")
-    return f"yes, but {'; '.join(remarks)}" if verdict.may_stop and remarks else str(verdict.answer)
+        notes.append(f"stop it {order} because it is the active controller")
+    return f"yes, but {'; '.join(notes)}" if verdict.may_stop and notes else str(verdict.answer)
 
 
 def _format_reason(reason: UnsafeReason, *, is_warning: bool) -> Iterator[str]:

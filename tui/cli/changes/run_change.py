@@ -299,9 +299,9 @@ def report_outcome(outcome: ChangeOutcome, report: Callable[[str], None] = print
     return ExitCode.DONE if is_success else ExitCode.UNKNOWN
 
 
-def print_message(sentence: str) -> None:
+def print_message(message: str) -> None:
     """Sanitise a message and print it to standard output."""
-    print_text((safe(sentence),))
+    print_text((safe(message),))
 
 
 def is_interactive() -> bool:

@@ -99,12 +99,12 @@ def history_document(history: GroupHistory) -> Json:
         "doubts": list(history.doubts),
         "behind": [
             {
-                "since": _format_time(behind.began_ms),
-                "until": _format_time(behind.ended_ms),
-                "peak_lag": behind.peak.lag,
-                "peak_at": _format_time(behind.peak.at_ms),
+                "since": _format_time(period.began_ms),
+                "until": _format_time(period.ended_ms),
+                "peak_lag": period.peak.lag,
+                "peak_at": _format_time(period.peak.at_ms),
             }
-            for behind in history.behind
+            for period in history.behind
         ],
         "lag": [
             {

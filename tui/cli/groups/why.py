@@ -28,7 +28,7 @@ from ktui._tui.text.internal_topics import no_groups_reason
 from ktui._tui.text.sanitise import safe
 from ktui._tui.views.causes.explanations import (
     TITLES,
-    _caveats,
+    caveats_of,
     explain_finding,
     format_finding_position,
     lag_start_time,
@@ -68,7 +68,7 @@ def diagnosis_document(facts: GroupFacts, found: Sequence[Finding]) -> Json:
     """Return the JSON representation of a lag diagnosis. Scripts rely on its fields. Unknown or inapplicable
     values are null.
     """
-    doubts = _caveats(facts, has_findings=bool(found))
+    doubts = caveats_of(facts, has_findings=bool(found))
     return {
         "group": facts.name,
         "since": _format_time(lag_start_time(facts, found)),
@@ -109,7 +109,7 @@ def diagnosis_lines(facts: GroupFacts, found: Sequence[Finding], width: int | No
     if not found:
         yield from _wrap_and_indent(no_cause_message(facts), 2, width)
     else:
-        for caveat in _caveats(facts, has_findings=True):
+        for caveat in caveats_of(facts, has_findings=True):
             yield from _wrap_and_indent(caveat, 2, width)
     for subject, reason in facts.unknown.items():
         yield f"  unknown: {safe(subject)}: {safe(reason)}"

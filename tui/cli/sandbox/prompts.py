@@ -36,6 +36,6 @@ def write_traffic(status: SandboxStatus) -> None:
     )
 
 
-def print_progress(sentence: str) -> None:
+def print_progress(message: str) -> None:
     """Print a progress message to standard error."""
-    print_error(sentence)
+    print_error(message)

@@ -66,9 +66,9 @@ def print_alert(alert: Alert, *, as_json: bool) -> None:
         log_status(None, f"{counted(dropped, 'alert')} could not be printed: standard output was blocked")
 
 
-def log_status(cluster: str | None, sentence: str) -> None:
+def log_status(cluster: str | None, message: str) -> None:
     """Print a timestamped message about the watcher itself to standard error."""
-    if dropped := _ERRORS.print(_with_timestamp(sentence if cluster is None else f"{cluster}: {sentence}")):
+    if dropped := _ERRORS.print(_with_timestamp(message if cluster is None else f"{cluster}: {message}")):
         log_status(None, f"{counted(dropped, 'line')} could not be printed: standard error was blocked")
 
 

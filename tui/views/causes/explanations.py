@@ -27,12 +27,12 @@ from ktui._adapters.groups.causes.finding import (
     ThroughputEvidence,
 )
 from ktui._adapters.groups.causes.inconclusive import MAX_INSPECTION_S, is_inconclusive
-from ktui._adapters.groups.causes.rules import _possible_losses
+from ktui._adapters.groups.causes.rules import possible_losses
 from ktui._adapters.groups.causes.stalls import (
-    _rests_off_by_one,
     has_paused,
     is_off_by_one,
     is_stalled,
+    rests_off_by_one,
     uses_manual_assignment,
 )
 from ktui._adapters.records.decoding.binary_keys import is_mostly_printable, read_binary
@@ -409,8 +409,8 @@ def no_cause_message(facts: GroupFacts) -> str:
 
 
 def _no_cause_summary(facts: GroupFacts) -> str:
-    if sentences := [*filter(None, (_lag_message(facts), uncommitted_partitions_message(facts)))]:
-        return " ".join(sentences)
+    if messages := [*filter(None, (_lag_message(facts), uncommitted_partitions_message(facts)))]:
+        return " ".join(messages)
     if all(part.committed is None for part in facts.parts):
         return (
             _unmatched_subscription_message(facts)
@@ -435,7 +435,7 @@ def _lag_message(facts: GroupFacts) -> str | None:
     if lag and facts.is_empty:
         return _memberless_message(facts, backlog)
     is_one_short = all(part.lag <= 1 for part in facts.parts) and is_off_by_one(facts)
-    if is_one_short and _rests_off_by_one(facts):
+    if is_one_short and rests_off_by_one(facts):
         return (
             "The consumers seem to commit the offset of the last processed record instead of the next one: every"
             " partition stops one offset before its end. If so, nothing is waiting, but a restart processes these"
@@ -481,7 +481,7 @@ def _unmatched_subscription_message(facts: GroupFacts) -> str | None:
     )
 
 
-def _caveats(facts: GroupFacts, *, has_findings: bool) -> list[str]:
+def caveats_of(facts: GroupFacts, *, has_findings: bool) -> list[str]:
     """Return what the diagnosis leaves open: a possible loss, and partitions without committed offsets."""
     uncommitted = None if has_findings and not facts.unclaimed else uncommitted_partitions_message(facts)
     return [*filter(None, (_possible_loss_message(facts), uncommitted))]
@@ -489,7 +489,7 @@ def _caveats(facts: GroupFacts, *, has_findings: bool) -> list[str]:
 
 def _possible_loss_message(facts: GroupFacts) -> str | None:
     """Return a caveat about commits that jumped over records that are deleted now, or None if there are none."""
-    if not (jumps := _possible_losses(facts)):
+    if not (jumps := possible_losses(facts)):
         return None
     part, jump = max(jumps.items(), key=lambda item: item[1].at)
     return (
@@ -508,19 +508,19 @@ def uncommitted_partitions_message(facts: GroupFacts) -> str | None:
         if part.committed is None and part.begins_at is None and (part.end or 0) > (part.start or 0)
     ]
     config = "share.auto.offset.reset" if facts.is_share_group else "auto.offset.reset"
-    sentences = []
+    messages = []
     if assigned:
-        sentences.append(
+        messages.append(
             f"No offsets are committed for {counted(len(assigned), 'non-empty partition')}"
             f" ({_name_partitions(assigned)}). The consumers may be waiting for new records ({config}=latest), stuck"
             " on the first record (earliest), or storing offsets elsewhere."
         )
     if facts.unclaimed:
-        sentences.append(
+        messages.append(
             f"The group has no committed offset for {_name_partitions(facts.unclaimed)}, so its lag there is unknown."
             f" If it is meant to consume there, {config} decides where it starts."
         )
-    return " ".join(sentences) or None
+    return " ".join(messages) or None
 
 
 def _name_partitions(keys: Sequence[TopicPartition]) -> str:

@@ -34,7 +34,7 @@ from ktui._tui.text.formats import age
 from ktui._tui.text.sanitise import safe
 from ktui._tui.views.causes import rows
 from ktui._tui.views.causes.explanations import (
-    _caveats,
+    caveats_of,
     lag_start_time,
     no_cause_message,
     pending_diagnosis_message,
@@ -233,7 +233,7 @@ class CausesView(PageTabView, DetailedTableView):
             return ()
         facts, width = diagnosis.facts, self.size.width
         lines = list(rows.finding_detail_lines(selected, facts.now, width))
-        for caveat in _caveats(facts, has_findings=True):
+        for caveat in caveats_of(facts, has_findings=True):
             wrapped = wrap_line((TextRun(caveat, Tone.MUTED),), width - len(_INDENT.text))
             lines += [(_INDENT, *line) for line in wrapped]
         return tuple(lines)

@@ -127,7 +127,7 @@ class ReassignmentsView(TableView):
     def remarks(self) -> Sequence[Line]:
         """Return the notes next to the title, including the replication throttle if there is one."""
         throttled = () if self._throttles is None else rows.throttle_remark(self._throttles)
-        return tuple(remark for remark in (throttled, *super().remarks()) if remark)
+        return tuple(note for note in (throttled, *super().remarks()) if note)
 
     def faults(self) -> Sequence[ReadFailure]:
         """Return the read failures to display, including a failure to list the reassignments."""

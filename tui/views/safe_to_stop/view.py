@@ -243,7 +243,7 @@ class SafeToStopView(DetailedTableView):
             if self._should_ring
             else ()
         )
-        return tuple(remark for remark in (bell_note, *super().remarks()) if remark)
+        return tuple(note for note in (bell_note, *super().remarks()) if note)
 
     def faults(self) -> Sequence[ReadFailure]:
         """Return the cluster's read failures, plus any failure of the safe-to-stop check."""

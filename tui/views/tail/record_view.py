@@ -154,8 +154,8 @@ class RecordScreen(SafeModalScreen[RecordCommand | None]):
 
     def _draw_record(self) -> None:
         """Draw the title and the record at the current width."""
-        remark: Line = (TextRun(safe(self._note), Tone.WARN),) if self._note else ()
-        self._title.show([StatusSegment(record_title(self.record)), StatusSegment(remark, grow_right=True)])
+        note: Line = (TextRun(safe(self._note), Tone.WARN),) if self._note else ()
+        self._title.show([StatusSegment(record_title(self.record)), StatusSegment(note, grow_right=True)])
         self._display_options = replace(self._display_options, width=max(20, self.size.width - MARGINS))
         self._panel.show(
             record_lines(self.record, self._display_options, explain_partition(self.record, self._snapshot))

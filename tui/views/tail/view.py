@@ -384,15 +384,15 @@ class TailView(View):
         """Return the note next to the title: that the filter is invalid, or else the tail's state."""
         if self._filter_error:
             return ((TextRun("invalid filter", Tone.BAD),),)
-        remark = tail_lines.state_remark(
+        note = tail_lines.state_remark(
             self._tail,
             is_following=self.lines.is_following,
             newer=self.lines.newer,
             key=self.state.key("follow"),
         )
         if self.away is None and self._tail is not None and self._tail.state is TailState.ENDED:
-            remark = (TextRun(f"{self.state.key('refresh')} to restart  ", Tone.MUTED), *remark)
-        return (remark,)
+            note = (TextRun(f"{self.state.key('refresh')} to restart  ", Tone.MUTED), *note)
+        return (note,)
 
     def priority_keys(self) -> Mapping[str, str]:
         """Return the key bar's labels, with `produce` labelled "resend" while a record is selected, and

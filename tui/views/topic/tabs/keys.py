@@ -164,12 +164,12 @@ class KeysTab(TopicTab):
         sampling, stats = self._sampling, self._stats
         if sampling is None or stats is None:
             return ()
-        remark, age_s = "", sampling.reader.age_s() or 0.0
+        note, age_s = "", sampling.reader.age_s() or 0.0
         if sampling.progress is not None:
-            remark = f". {sampling.progress}"
+            note = f". {sampling.progress}"
         elif age_s >= _MIN_SHOWN_AGE_S:
-            remark = f". Taken {age(age_s)} ago: press {self.state.key('refresh')} to sample again."
-        return summary_lines(stats, self.context.view.available_width - _MARGINS, remark=remark)
+            note = f". Taken {age(age_s)} ago: press {self.state.key('refresh')} to sample again."
+        return summary_lines(stats, self.context.view.available_width - _MARGINS, note=note)
 
     def top_key(self, topic: Topic, partition: int) -> Line:
         """Describe a partition's most frequent key. Sampling is costly, so only visiting this tab starts it."""
