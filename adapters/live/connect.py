@@ -21,7 +21,7 @@ from ktui._adapters.cluster.stale_sizes import brokers_with_stale_sizes, has_sta
 from ktui._adapters.common.errors import ConnectStep, WrongClusterError, ZooKeeperConnectError
 from ktui._adapters.common.web_address import parse_web_addresses
 from ktui._adapters.live.advice import with_advice
-from ktui._adapters.live.broker_lookup import create_broker_lookup
+from ktui._adapters.live.broker_lookup import BrokerLookup, create_broker_lookup
 from ktui._adapters.live.poll_source import PollSource
 from ktui._adapters.live.snapshot_publisher import SnapshotPublisher
 from ktui._adapters.live.supervision import supervise, supervise_watch
@@ -386,7 +386,7 @@ def make_cluster(
     publisher = publisher or cast("Maker", _create_state_publisher())
     publisher.set_limits(target.limits)
     brokers = create_broker_lookup(target, ahead.pool if ahead else None)
-    pool, zookeeper_access = brokers.pool, brokers.zookeeper
+    pool = brokers.pool
     pool.guard.policy.role = role  # The pool of a head start is older than the cluster.
     controllers = _controller_pool(target, pool)
     poll = PollSource(
@@ -405,9 +405,15 @@ def make_cluster(
         config_readers=brokers.config_readers,
     )
     poll.state.follows_replacement = follows_replacement
-    zookeeper = (
-        None if zookeeper_access is None else zookeeper_access.source(lambda: poll.state.expected_cluster_id)
-    )
+    return _with_other_sources(poll, brokers, publisher, knows_sizes=with_log_dirs)
+
+
+def _with_other_sources(
+    poll: PollSource, brokers: BrokerLookup, publisher: Maker, *, knows_sizes: bool
+) -> LiveCluster[Maker]:
+    """Return the cluster with the polling source, and with ZooKeeper and the metadata log if they are configured."""
+    target, access = poll.state.target, brokers.zookeeper
+    zookeeper = None if access is None else access.source(lambda: poll.state.expected_cluster_id)
     brokers.config_readers.source = zookeeper
     if zookeeper is not None:
         poll.add_zookeeper_checks(zookeeper)
@@ -415,13 +421,13 @@ def make_cluster(
     sources: list[ClusterSource] = [source for source in (log, zookeeper, poll) if source is not None]
     return LiveCluster(
         target=target,
-        pool=pool,
-        controllers=controllers,
+        pool=brokers.pool,
+        controllers=poll.state.controllers,
         poll=poll,
         pictures=publisher,
         zookeeper=zookeeper,
         sources=sources,
-        knows_sizes=with_log_dirs,
+        knows_sizes=knows_sizes,
     )
 
 

@@ -114,19 +114,29 @@ class PollSource:
         self._snapshot, self._on_rates = snapshot, on_rates
         self.log_dirs = LogDirsPoller(self.state, self.rates.record_log_sizes if with_rates else None)
         self.visible = VisibleTopicsPoller(self.state, self.topics)
+        self._select_pollers(
+            with_settings=with_settings,
+            with_log_dirs=with_log_dirs,
+            with_rates=with_rates,
+            counts_hidden=counts_hidden,
+        )
+        if config_readers is not None:
+            self._add_config_source(config_readers)
+
+    def _select_pollers(
+        self, *, with_settings: bool, with_log_dirs: bool, with_rates: bool, counts_hidden: bool
+    ) -> None:
         self._pollers: list[Poller] = [
             self.brokers, self.kind, self.controller, self.each_controller, self.topics, self.visible, self.settings,
             self.moving, self.advertised, self.mismatches, self.liveness,
         ]  # fmt: skip
         if with_settings:
-            self._pollers.append(EligibleLeadersPoller(self.state, snapshot))
+            self._pollers.append(EligibleLeadersPoller(self.state, self._snapshot))
         self._add_slow_pollers(with_log_dirs=with_log_dirs, counts_hidden=counts_hidden)
         if with_rates:
             self._add_rate_pollers()
-        if not scope.has_health:
+        if not self.state.scope.has_health:
             self._drop_health_pollers()
-        if config_readers is not None:
-            self._add_config_source(config_readers)
 
     def _create_controller_poller(self, readers: ConfigReaders | None) -> ControllerPoller:
         if readers is None:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import Final
 
@@ -106,18 +106,8 @@ def _explain_evidence(finding: Finding, now: float) -> str:
             return _explain_stuck_record(observed, finding, now)
         case OpenTransactionEvidence() as observed:
             return _explain_open_transaction(observed, finding, now)
-        case MemberChurnEvidence(subject, times, within_s, is_at_one_record, uncommitted):
-            never = (
-                f"The group has no committed offset for {_name_partitions(uncommitted)}. "
-                if uncommitted
-                else ""
-            )
-            record = " No member got past this record, so it may be the cause." if is_at_one_record else ""
-            return (
-                f"{never}{safe(subject)} left {times} times in {age(within_s)}, and each rebalance pauses "
-                f"consumption.{record} Check the consumer's log: the consumer either exits or exceeds "
-                "max.poll.interval.ms."
-            )
+        case MemberChurnEvidence() as observed:
+            return _explain_member_churn(observed)
         case ThroughputEvidence() as observed:
             return _explain_throughput(observed, finding)
         case NoMembersEvidence(unread, is_not_ready=True):
@@ -167,6 +157,17 @@ def _explain_beyond_end(observed: BeyondEndEvidence, finding: Finding) -> str:
     )
 
 
+def _explain_member_churn(observed: MemberChurnEvidence) -> str:
+    uncommitted = observed.uncommitted
+    never = f"The group has no committed offset for {_name_partitions(uncommitted)}. " if uncommitted else ""
+    record = " No member got past this record, so it may be the cause." if observed.is_at_one_record else ""
+    return (
+        f"{never}{safe(observed.who)} left {observed.times} times in {age(observed.within_s)}, and each rebalance "
+        f"pauses consumption.{record} Check the consumer's log: the consumer either exits or exceeds "
+        "max.poll.interval.ms."
+    )
+
+
 def _explain_stuck_record(observed: StuckRecordEvidence, finding: Finding, now: float) -> str:
     """Explain that a consumer is stuck on a record or has never committed, with any caveats."""
     subject = "The consumer" if observed.client is None else f"Client {safe(observed.client)}"
@@ -199,25 +200,22 @@ def _explain_stuck_record(observed: StuckRecordEvidence, finding: Finding, now: 
             " partitions, so the consumer may have hung, and this record may be fine. Check the consumer's log"
             f" before you skip a record.{blocked}"
         )
-    commit_caveat = (
-        ""
-        if observed.is_pause_known
-        else " The consumer may just commit rarely: too few commits have been seen to be sure."
-    )
-    batch = ""
+    key = "" if finding.key is None else f" (key {_format_key(finding.key)})"
+    doubts = "".join(f" {doubt}" for doubt in _doubts_about_record(observed))
+    return f"{subject} has been stuck on this record{key}{duration}, and {backlog}.{doubts}{blocked}"
+
+
+def _doubts_about_record(observed: StuckRecordEvidence) -> Iterator[str]:
+    """Yield the reasons why the record that is shown may not be the one that stopped the consumer."""
+    if observed.committed is not None:
+        yield f"The committed offset {number(observed.committed)} has no record, so the next record is shown."
+    if not observed.is_pause_known:
+        yield "The consumer may just commit rarely: too few commits have been seen to be sure."
     if observed.at_once > 1:
-        batch = (
-            f" The consumer commits about {number(observed.at_once)} records at a time, so a later record may be "
+        yield (
+            f"The consumer commits about {number(observed.at_once)} records at a time, so a later record may be "
             "the cause."
         )
-    key = "" if finding.key is None else f" (key {_format_key(finding.key)})"
-    has_gap = observed.committed is not None
-    gap = (
-        f" The committed offset {number(observed.committed)} has no record, so the next record is shown."
-        if has_gap
-        else ""
-    )
-    return f"{subject} has been stuck on this record{key}{duration}, and {backlog}.{gap}{commit_caveat}{batch}{blocked}"
 
 
 def _explain_stuck_share_partition(backlog: str, duration: str) -> str:
