@@ -70,9 +70,9 @@ class ChangeDialog(ConfirmName):
     class Progressed(Message):
         """A message that carries a progress update for the running change."""
 
-        def __init__(self, message: str, *, is_running: bool = False) -> None:
+        def __init__(self, sentence: str, *, is_running: bool = False) -> None:
             super().__init__()
-            self.sentence = message
+            self.sentence = sentence
             self.is_running = is_running
             """Whether the cluster has accepted the change and is still working on it."""
 

@@ -70,6 +70,9 @@ class _Alias:
     def __set__(self, instance: object, value: object) -> None:
         setattr(instance, self._new_name, value)
 
+    def __delete__(self, instance: object) -> None:
+        delattr(instance, self._new_name)
+
     def adopt_override(self, subclass: type) -> None:
         """Make an override of the old name override the new name too, because that is the one ktui calls."""
         overriders = self._overriders(subclass)

@@ -131,9 +131,8 @@ class _RestoringLoader(Loader):
 
     def exec_module(self, module: ModuleType) -> None:
         assert module.__spec__ is not None
-        module.__loader__ = module.__spec__.loader = (
-            self._loader
-        )  # `pkg_resources` goes by the loader's type.
+        # `pkg_resources` goes by the loader's type.
+        module.__loader__ = module.__spec__.loader = self._loader
         self._loader.exec_module(module)
         _restored.discard(module.__name__)  # A reload has made new classes.
         _restore(module)
