@@ -125,14 +125,14 @@ class StaleViewPoller(Poller):
         addresses: set[Address] = {at for view in compared for at in view.brokers.values()}
         known = [pool.address_of(each) for each in {*self._inactive_brokers(), *self.state.brokers}]
         addresses.update(filter(None, known), self.state.target.bootstrap_servers if None in known else ())
-        lagging = await self._read_behind(addresses.difference(current.brokers.values()), current)
-        if lagging and not is_routine:
+        stale = await self._read_behind(addresses.difference(current.brokers.values()), current)
+        if stale and not is_routine:
             await asyncio.sleep(_SETTLE_S)
-            lagging = await self._read_behind(lagging.values(), current)
+            stale = await self._read_behind(stale.values(), current)
         # A broker that has returned since `current` was read looks the same, so the reference must be the later read.
-        listed = await self._listed_now(current) if lagging else ()
+        listed = await self._listed_now(current) if stale else ()
         # In a rolling restart, the reference may be the next broker to stop. Without one, add no suspects.
-        dropped = lagging.keys() & self._suspects if listed is None else lagging.keys() - listed
+        dropped = stale.keys() & self._suspects if listed is None else stale.keys() - listed
         return {broker for broker in dropped if not self._cut_off.is_caught_up(broker)}
 
     async def _read_behind(self, addresses: Collection[Address], current: BrokerView) -> dict[int, Address]:

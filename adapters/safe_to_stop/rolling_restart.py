@@ -118,8 +118,8 @@ class NodeRestart:
             return replace(self, node=node)
         stage = self._recovery_stage(node, now)
         since = self.since if stage is self.stage else now
-        peak_lag = max(self.behind_then, node.behind)
-        return replace(self, node=node, stage=stage, since=since, behind_then=peak_lag)
+        peak_out_of_sync = max(self.behind_then, node.behind)
+        return replace(self, node=node, stage=stage, since=since, behind_then=peak_out_of_sync)
 
     def _recovery_stage(self, node: RestartNodeState, now: float) -> RestartStage:
         """Return the stage of a node that is back up: catching up, waiting for its leaderships, or done.

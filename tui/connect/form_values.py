@@ -71,7 +71,7 @@ def credential_fields(offered: Sequence[str]) -> tuple[FieldSpec, ...]:
 
 def prefilled_fields(found: Mapping[str, str]) -> tuple[FieldSpec, ...]:
     """Return the form fields for the values that were extracted from pasted text, with those values filled in."""
-    security_fields = credential_fields(PASSWORD_MECHANISMS) if "user" in found else ()
+    credentials = credential_fields(PASSWORD_MECHANISMS) if "user" in found else ()
     specs = (
         ADDRESS,
         CA_CERTIFICATE,
@@ -79,7 +79,7 @@ def prefilled_fields(found: Mapping[str, str]) -> tuple[FieldSpec, ...]:
         KEY_ALIAS,
         *STORE_PASSWORDS.values(),
         *_RESTRICTIONS,
-        *security_fields,
+        *credentials,
     )
     return tuple(replace(spec, value=found[spec.key]) for spec in specs if spec.key in found)
 

@@ -199,16 +199,14 @@ def _security_fields(client: Mapping[str, str]) -> Iterator[tuple[str, str]]:
     for field, names in _STORE_SETTINGS.items():
         if value := next((client[name] for name in names if client.get(name)), ""):
             yield field, value
-    security_fields = {name: value for name, value in client.items() if name.startswith("sasl.")}
-    if not security_fields:
+    sasl = {name: value for name, value in client.items() if name.startswith("sasl.")}
+    if not sasl:
         return
-    if (
-        module := _MODULE.search(security_fields.get("sasl.jaas.config", ""))
-    ) and "sasl.mechanism" not in security_fields:
+    if (module := _MODULE.search(sasl.get("sasl.jaas.config", ""))) and "sasl.mechanism" not in sasl:
         # The cluster reports later which SCRAM mechanism it supports.
-        security_fields["sasl.mechanism"] = "PLAIN" if module["name"] == "Plain" else "SCRAM-SHA-512"
+        sasl["sasl.mechanism"] = "PLAIN" if module["name"] == "Plain" else "SCRAM-SHA-512"
     escapes = str.maketrans({"\\": r"\\", "\n": r"\n", "\r": r"\r"})
-    lines = "\n".join(f"{name}={value.translate(escapes)}" for name, value in security_fields.items())
+    lines = "\n".join(f"{name}={value.translate(escapes)}" for name, value in sasl.items())
     try:
         credentials = parse_security(f"security.protocol=SASL_PLAINTEXT\n{lines}", "pasted text").login
     except ConfigError as error:  # Its line numbers refer to the generated text, not the pasted one.

@@ -121,8 +121,8 @@ class AddVoterOperation(VoterOperation[AddVoter]):
     def _objection(self, state: QuorumState, change: AddVoter) -> str | None:
         observer = self._observer(state, change)
         if state.voter_set.tolerated_failures < 0:
-            lagging = state.voter_set.voters - state.voter_set.live
-            return f"the quorum has no majority. First start {plural(len(lagging), 'controller')} {format_ids(lagging)}"
+            missing = state.voter_set.voters - state.voter_set.live
+            return f"the quorum has no majority. First start {plural(len(missing), 'controller')} {format_ids(missing)}"
         if (newer := replacement_of(state.quorum, observer)) is not None:
             return (
                 f"{observer.directory_id} is its previous disk. Its directory ID is now {newer.directory_id}"

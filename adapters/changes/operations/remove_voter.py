@@ -142,13 +142,13 @@ class RemoveVoterOperation(VoterOperation[RemoveVoter]):
             return "it is the only voter. Add another voter first"
         if after.tolerated_failures >= 0:
             return None
-        lagging = after.voters - after.live
-        replaced = lagging & {voter.id for voter in replaced_voters(state.quorum)}
+        missing = after.voters - after.live
+        replaced = missing & {voter.id for voter in replaced_voters(state.quorum)}
         advice = (
             f"replace {plural(len(replaced), 'voter')} {format_ids(replaced)}, "
             f"as `{suggest('quorum', 'describe')}` shows"
             if replaced
-            else f"start or remove {plural(len(lagging), 'controller')} {format_ids(lagging)}"
+            else f"start or remove {plural(len(missing), 'controller')} {format_ids(missing)}"
         )
         return (
             f"the quorum would lose its majority, with {len(after.live)} of {len(after.voters)} voters caught up. "

@@ -42,8 +42,8 @@ def skipped_group_warnings(change: RestoreTopic, current: TopicGroups, ends: Seq
     selected, topic = set(change.selected_groups), change.topic
     kept = {name: offsets for name, offsets in sorted(current.offsets.items()) if name not in selected}
     ahead = [name for name, offsets in kept.items() if _is_ahead(offsets, ends)]
-    if lagging := [name for name in kept if name not in ahead]:
-        yield f"Groups that keep their offsets on {topic} will read all restored records: {group_names(lagging)}."
+    if not_ahead := [name for name in kept if name not in ahead]:
+        yield f"Groups that keep their offsets on {topic} will read all restored records: {group_names(not_ahead)}."
     if ahead:
         yield f"Groups whose offsets are past the end of {topic} may skip restored records: {group_names(ahead)}."
     if current.errors:

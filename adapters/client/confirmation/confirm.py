@@ -156,7 +156,7 @@ class MetadataCheck:
 
     def _choose(self, brokers: Mapping[int, Address], contacted: Collection[Address | None]) -> list[Address]:
         """Return the witnesses to ask in addition. A stale broker is included only to see if it has caught up."""
-        addresses, lagging = dict.fromkeys(brokers[id] for id in sorted(brokers)), self._stale.behind
+        addresses, stale = dict.fromkeys(brokers[id] for id in sorted(brokers)), self._stale.behind
         if len(addresses) == 1 or not self._has_witnesses:
             return []
         others = [
@@ -165,11 +165,11 @@ class MetadataCheck:
         if self._is_thorough:
             return others
         others = [address for address in others if address not in self._stale.overdue]
-        counted = sum(address in addresses and address not in lagging for address in contacted)
-        chosen = _spread([address for address in others if address not in lagging], _VIEWS - counted)
+        counted = sum(address in addresses and address not in stale for address in contacted)
+        chosen = _spread([address for address in others if address not in stale], _VIEWS - counted)
         if self._turn is not None and chosen:
             chosen = [chosen[self._turn % len(chosen)]] if len(contacted) == 1 else []
-        return [address for address in others if address in chosen or address in lagging]
+        return [address for address in others if address in chosen or address in stale]
 
     def _unlisted_addresses(self, view: BrokerView) -> list[Address]:
         """Return other addresses to try if a broker lists only itself, although the topics have more replicas."""
