@@ -316,7 +316,7 @@ class LagSeries:
         self.is_late = (time_lag_s or 0.0) >= NORMAL_TIME_LAG_S
         stall = self._progress.stall(time_lag_s) if committed > end or has_unread else None
         status = evaluate_status(
-            samples, is_held=is_held, time_lag_s=time_lag_s, waits=self.is_blocked_by_transaction
+            samples, is_held=is_held, behind_s=time_lag_s, waits=self.is_blocked_by_transaction
         )
         status = adjust_status(status, stall, time_lag_s)
         if committed > end:
@@ -523,23 +523,23 @@ def count_lost_records(samples: Samples) -> int | None:
 
 
 def evaluate_status(
-    samples: Samples, *, is_held: bool, time_lag_s: float | None, waits: bool
+    samples: Samples, *, is_held: bool, behind_s: float | None, waits: bool
 ) -> LagStatus | None:
     """Return a partition's lag status, or None if the samples cover too little time.
 
-    `is_held` says whether it is assigned to a member, `time_lag_s` is the age of the first unread record, and
+    `is_held` says whether it is assigned to a member, `behind_s` is the age of the first unread record, and
     `waits` says whether an open transaction starts there.
     """
     if samples.is_beyond_end:
         return LagStatus.BEYOND_END
-    if not samples.lags[-1] or (time_lag_s is not None and time_lag_s < NORMAL_TIME_LAG_S):
+    if not samples.lags[-1] or (behind_s is not None and behind_s < NORMAL_TIME_LAG_S):
         return LagStatus.OK
     if waits:
         return LagStatus.OPEN_TRANSACTION
     has_time = samples.passed_s >= MIN_WINDOW_S
-    if not is_held and (has_time or time_lag_s is not None) and _has_stopped(samples):
+    if not is_held and (has_time or behind_s is not None) and _has_stopped(samples):
         return LagStatus.STOPPED
-    return _status_from_progress(samples, time_lag_s) if has_time else None
+    return _status_from_progress(samples, behind_s) if has_time else None
 
 
 def downgrade_busy_stalls(

@@ -95,12 +95,12 @@ def encode_frame(
     payload: bytes,
     *,
     back: int,
-    resets_stream: bool = False,
+    begins_anew: bool = False,
     is_routine: bool = False,
 ) -> bytes:
     """Return the bytes of a frame: a header with checksums, followed by `payload`."""
     head = _FRAME.pack(
-        MARKER, kind, resets_stream | is_routine << 1, at, back, len(payload), zlib.crc32(payload)
+        MARKER, kind, begins_anew | is_routine << 1, at, back, len(payload), zlib.crc32(payload)
     )
     return head + _CRC.pack(zlib.crc32(head)) + payload
 

@@ -155,7 +155,7 @@ class RecordingFile:
         start = self.size
         back = start - self._chapters[-1] if self._chapters else 0
         data = zlib.compress(payload, COMPRESSION_LEVEL if len(payload) < 1 << 20 else 1)
-        self._append(encode_frame(FrameKind.STATE, at, data, back=back, resets_stream=begins_anew))
+        self._append(encode_frame(FrameKind.STATE, at, data, back=back, begins_anew=begins_anew))
         self._chapters.append(start)
         self.chapter_bytes = self.state_bytes = self.size - start
         os.fsync(self._file.fileno())

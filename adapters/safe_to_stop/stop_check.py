@@ -171,7 +171,7 @@ class StopCheck:
             snapshot = replace(snapshot, mode=Mode.MIGRATING)
         snapshot, refusal = await self._with_quorum(snapshot)
         assessment = await asyncio.to_thread(
-            assess_stop, snapshot, self._nodes, responding=responding, margin=self._margin, evidence=evidence
+            assess_stop, snapshot, self._nodes, answering=responding, margin=self._margin, evidence=evidence
         )
         for each in shared:
             assessment = _with_shared_address(assessment, each)

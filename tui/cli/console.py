@@ -66,7 +66,7 @@ def console(given: dict[str, Any]) -> int:
         screen=given.get("screen"),
         topic=given.get("topic"),
         is_utc=bool(given.get("utc")),
-        picker=None if terminal.is_served() else ask,
+        ask=None if terminal.is_served() else ask,
         others=switcher,
     )
 
@@ -104,10 +104,10 @@ def run_console(
     screen: str | None = None,
     topic: str | None = None,
     is_utc: bool = False,
-    picker: ClusterPicker | None = None,
+    ask: ClusterPicker | None = None,
     others: ClusterSwitcher | None = None,
 ) -> int:
-    """Run the console until the user quits. Clusters are switched with the list of `others`, or else with `picker`."""
+    """Run the console until the user quits. Clusters are switched with the list of `others`, or else with `ask`."""
     if (refusal := terminal.unsupported_terminal_reason()) is not None:
         print_error(refusal)
         return ExitCode.NO_CONNECTION
@@ -134,17 +134,17 @@ def run_console(
                 first_screen=screen or ("topics" if topic else "overview"),
                 first_topic=topic,
                 uses_utc=is_utc or config.uses_utc,
-                can_switch=picker is not None,
+                can_switch=ask is not None,
             )
             app = KtuiApp(feed, settings.for_cluster(feed.cluster_state.snapshot.cluster_id))
         app.state.take(feed.cluster_state)  # Include the state received so far in the first frame.
         _show_connection_notes(app, target)
         app = _run_app(app, target, feed)
-        if app.failure is not None or picker is None or not app.wants_another_cluster:
+        if app.failure is not None or ask is None or not app.wants_another_cluster:
             exit_console(app, feed if others is None else others.stoppable_for(feed))
         if others is None:
             feed.stop()
-        target = others.choose_next(feed, primary_address(target)) if others else picker(target)
+        target = others.choose_next(feed, primary_address(target)) if others else ask(target)
         screen = topic = None
 
 

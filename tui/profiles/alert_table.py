@@ -44,4 +44,4 @@ def resolve_alert_urls(tables: Iterable[ConfigTable]) -> Iterator[Secret]:
     """Yield the URL of each alert destination, which may run a command. Raises ConfigError if a URL cannot be read."""
     for table in tables:
         entry = table.values[NAME]
-        yield Secret(entry) if isinstance(entry, str) else read_secret(table, NAME, may_prompt=False)
+        yield Secret(entry) if isinstance(entry, str) else read_secret(table, NAME, may_ask=False)

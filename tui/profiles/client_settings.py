@@ -34,7 +34,7 @@ _MAX_DOTS: Final = 8
 
 
 def parse_client_security(
-    table: ConfigTable, *, takes_inline_secrets: bool, may_prompt: bool = True
+    table: ConfigTable, *, takes_inline_secrets: bool, may_ask: bool = True
 ) -> Security:
     """Build the TLS and SASL settings from a `client` table, resolving its secrets.
 
@@ -49,7 +49,7 @@ def parse_client_security(
     table = with_dotted_names(table)
     for name in table.values:
         _reject_inline_secret(table, name, takes_inline_secrets)
-        value = _resolve_value(table, name, may_prompt)
+        value = _resolve_value(table, name, may_ask)
         java_name = JAVA_NAMES.get(name) or FILE_PROPERTIES.get(name) or name
         written = table.values[name]
         path = (
@@ -105,7 +105,7 @@ def _resolve_value(table: ConfigTable, name: str, can_prompt: bool) -> str:
     """Return a setting as the text of a Java property, resolving secret sources, file contents and relative paths."""
     value = table.values[name]
     if isinstance(value, dict):
-        return read_secret(table, name, may_prompt=can_prompt).reveal()
+        return read_secret(table, name, may_ask=can_prompt).reveal()
     if not isinstance(value, str | bool | int):
         raise table.error(name, "must be a string, a number or a boolean")
     text = str(value).lower() if isinstance(value, bool) else str(value)

@@ -114,7 +114,7 @@ class Profile:
         if table is None:
             return None
         security = parse_client_security(
-            table, takes_inline_secrets=self.takes_inline_secrets, may_prompt=self.may_ask
+            table, takes_inline_secrets=self.takes_inline_secrets, may_ask=self.may_ask
         )
         sources = secret_sources(table)
         # The user cannot be prompted for a secret while the console occupies the terminal.

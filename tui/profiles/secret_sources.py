@@ -27,11 +27,11 @@ _COMMAND_TIMEOUT_S: Final = 30.0
 _MAX_SECRET_BYTES: Final = 1 << 16
 
 
-def read_secret(table: ConfigTable, name: str, *, may_prompt: bool = True) -> Secret:
+def read_secret(table: ConfigTable, name: str, *, may_ask: bool = True) -> Secret:
     """Read the secret that a setting refers to with `{env = …}`, `{file = …}`, `{command = …}` or `{prompt = …}`.
 
     Raises ConfigError if it is unreadable or empty, and PromptRequiredError if it needs user input while
-    `may_prompt` is false.
+    `may_ask` is false.
     """
     source = table.get_table(name)
     if source is None:
@@ -40,7 +40,7 @@ def read_secret(table: ConfigTable, name: str, *, may_prompt: bool = True) -> Se
     if len(source.values) != 1:
         raise table.error(name, f"must have exactly one of {', '.join(SOURCES)}")
     ((kind, value),) = source.values.items()
-    text = (_READERS if may_prompt else _UNATTENDED_READERS)[kind](table, name, value)
+    text = (_READERS if may_ask else _UNATTENDED_READERS)[kind](table, name, value)
     if not text:
         raise table.error(name, f"the secret is empty (source: {kind})")
     return Secret(text)

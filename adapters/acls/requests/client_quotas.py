@@ -29,7 +29,7 @@ async def describe_quotas(link: Link) -> tuple[Quota, ...]:
             response.error_code,
             response.error_message,
             needs="DescribeConfigs on Cluster",
-            request=ApiKey.DESCRIBE_CLIENT_QUOTAS.title,
+            asked=ApiKey.DESCRIBE_CLIENT_QUOTAS.title,
         )
     quotas = [
         Quota(

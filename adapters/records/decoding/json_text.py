@@ -61,9 +61,9 @@ def indent_json(text: str) -> list[str]:
     return [*lines, current]
 
 
-def compact_json(text: str, *, has_spaces: bool) -> str:
-    """Format JSON on one line, with a space after each comma and colon if `has_spaces` is set."""
-    space = " " * has_spaces
+def compact_json(text: str, *, has_blanks: bool) -> str:
+    """Format JSON on one line, with a space after each comma and colon if `has_blanks` is set."""
+    space = " " * has_blanks
     return "".join(token + space if token in (",", ":") else token for token in _TOKEN.findall(text))
 
 

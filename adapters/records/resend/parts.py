@@ -60,7 +60,7 @@ class EditablePart:
                 raise ValueError("use two hex digits per byte") from None
         content = _parse_content(typed, is_strict=self.form is EditFormat.SCHEMA)
         # Compare the texts, because parsing would hide an edit to the first of two fields with the same name.
-        if compact_json(typed, has_spaces=False) == compact_json(self.text, has_spaces=False):
+        if compact_json(typed, has_blanks=False) == compact_json(self.text, has_blanks=False):
             return self.data
         return (
             self._serialize_json(typed)
@@ -74,8 +74,8 @@ class EditablePart:
         body = original.strip()
         if "\n" in body:
             return typed.encode()
-        has_spaces = compact_json(body, has_spaces=False) != body
-        return original.replace(body, compact_json(typed, has_spaces=has_spaces)).encode()
+        has_spaces = compact_json(body, has_blanks=False) != body
+        return original.replace(body, compact_json(typed, has_blanks=has_spaces)).encode()
 
 
 def read_only_part(data: bytes | None, why: str) -> EditablePart:
@@ -152,7 +152,7 @@ def _is_unicode(text: str) -> bool:
 
 def _format_for_editing(text: str, *, has_lines: bool) -> str:
     """Format JSON as indented or single-line text, with unprintable characters escaped."""
-    lines = indent_json(text) if has_lines else [compact_json(text, has_spaces=True)]
+    lines = indent_json(text) if has_lines else [compact_json(text, has_blanks=True)]
     return "\n".join(map(_escape_unprintable, lines))
 
 

@@ -8,7 +8,7 @@ from tests.adapters.cluster.histories import history, snapshot_content
 CHECKPOINTED = {
     "snapshot", "_sources", "_settings", "_moving", "_adding",
     "_controllers", "last_controller", "_is_strict", "_modes",
-    "_brokers", "_sizes", "_problems", "_candidates",
+    "brokers", "_sizes", "problems", "_candidates",
 }  # fmt: skip
 RESET_ON_RESTORE = {"timeline", "_observer", "_may_have_missed_election"}
 """Past events are not part of a checkpoint, and neither is how exact a controller's start is."""

@@ -102,4 +102,4 @@ def test_records_count_as_lost_if_the_committed_offset_stays_below_the_log_start
 @pytest.mark.parametrize(("rate", "status"), [(5, LagStatus.WARNING), (10, LagStatus.OK), (14, LagStatus.OK)])
 def test_dip_at_each_commit_does_not_hide_growing_lag(rate: int, status: LagStatus, phase: int) -> None:
     history = [sample(at, rate * (at - at % 15), 12_000 + 10 * at) for at in range(phase, phase + 60, 4)]
-    assert evaluate_status(Samples.of(history), is_held=True, time_lag_s=1200.0, waits=False) is status
+    assert evaluate_status(Samples.of(history), is_held=True, behind_s=1200.0, waits=False) is status

@@ -46,7 +46,7 @@ async def test_failing_metadata_source_is_reported_and_restarted(caplog: pytest.
     def sink(events: Sequence[ClusterEvent]) -> None:
         emitted.extend(events)
 
-    with caplog.at_level(logging.CRITICAL, logger="ktui._adapters.live.supervision"):
+    with caplog.at_level(logging.CRITICAL, logger="ktui.adapters.live.supervision"):
         task = asyncio.create_task(supervise(source, sink, pause_s=0.01))
         async with asyncio.timeout(PATIENCE_S):
             await source.recovered.wait()
@@ -61,7 +61,7 @@ async def test_crashed_group_poller_is_restarted_and_reported_as_a_non_blocking_
 ) -> None:
     source = FailingSource(ZeroDivisionError("a bug"))
     events: list[ClusterEvent] = []
-    with caplog.at_level(logging.CRITICAL, logger="ktui._adapters.live.supervision"):
+    with caplog.at_level(logging.CRITICAL, logger="ktui.adapters.live.supervision"):
         run = partial(source.run, events.extend)
         task = asyncio.create_task(supervise_watch("groups", run, events.extend, pause_s=0.01))
         async with asyncio.timeout(PATIENCE_S):

@@ -288,7 +288,7 @@ def test_only_a_lagging_and_silent_dedicated_voter_is_already_stopped() -> None:
 
 
 def test_unresponsive_broker_does_not_wait_for_itself() -> None:
-    found = assess_stop(kraft([]), (1, 3), responding=(1,))
+    found = assess_stop(kraft([]), (1, 3), answering=(1,))
     assert [reason.waits_for for reason in found.blocks] == [(2,), (2,)]
 
 

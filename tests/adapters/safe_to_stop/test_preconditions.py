@@ -165,7 +165,7 @@ def test_silent_broker_is_not_known_to_be_down_without_zookeeper() -> None:
 def test_block_tells_a_silent_replica_from_one_that_is_out_of_sync(
     isr: tuple[int, ...], answering: tuple[int, ...]
 ) -> None:
-    worst = assess_stop(kraft([orders((1, 2, 3), isr, 2)]), (1,), responding=answering).blocks[0]
+    worst = assess_stop(kraft([orders((1, 2, 3), isr, 2)]), (1,), answering=answering).blocks[0]
     assert (worst.waits_for, worst.awaits_response) == ((3,), 3 in isr)
 
 

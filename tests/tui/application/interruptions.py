@@ -101,7 +101,7 @@ def _exports(stall: Any) -> list[Coroutine[Any, Any, str]]:
         formats=None, samples={}, for_whole_records=lambda: anything, prepare=stall
     )
     vars(table_file).update(BUDGET_S=-1, table_lines=lambda *_: ["row"])
-    vars(export_matches).update(create_decoder=lambda *_: anything, _write_matches=stall)
+    vars(export_matches).update(create_decoder=lambda *_, **__: anything, _write_matches=stall)
     return [
         table_file.export_table(anything, (), Path("table.csv"), stall),
         export.export_records([anything], "record", anything, 0),

@@ -198,8 +198,8 @@ def test_argument_of_config_get_is_a_topic_only_without_a_resource_option(
     [
         ("version", "--version"),
         ("help", "--help"),
-        ("help topics create", "topic create -h"),
-        ("topic help", "topic -h"),
+        ("help topics create", "topic create --help"),
+        ("topic help", "topic --help"),
     ],
 )
 def test_help_and_version_are_commands_too(

@@ -44,7 +44,7 @@ async def opened(
     snapshot: ClusterSnapshot, *keys: str, size: tuple[int, int] = SMALL
 ) -> AsyncIterator[Console]:
     """Open the stop check from the Brokers screen."""
-    publisher = SimpleNamespace(snapshot=lambda: ui.feed.cluster_state.snapshot)
+    publisher = SimpleNamespace(snapshot=lambda: ui.feed.picture.snapshot)
     cluster = SimpleNamespace(
         pool=None, zookeeper=None, target=ConnectionConfig(timeout_s=1.0), pictures=publisher
     )

@@ -216,7 +216,7 @@ def _print_report(
             problems,
             time.time(),
             limit=text_limit,
-            unchecked=skipped,
+            not_looked_at=skipped,
             passes=code is ExitCode.DONE,
             target=target,
         )

@@ -51,12 +51,12 @@ def problem_list_lines(
     now: float,
     *,
     limit: int | None,
-    unchecked: Sequence[str] = (),
+    not_looked_at: Sequence[str] = (),
     passes: bool = True,
     target: ConnectionConfig | None = None,
 ) -> Iterator[str]:
     """Yield the headline, at most `limit` problems and an empty line. `passes` says whether the exit code is 0."""
-    yield _headline(view, unchecked, passes=passes)
+    yield _headline(view, not_looked_at, passes=passes)
     shown = _within_limit(view.problems, limit)
     if shown:
         yield from table_lines(
@@ -66,8 +66,8 @@ def problem_list_lines(
         yield f"  and {len(view.problems) - len(shown)} more (use --all to list them)"
     if len(view.counted_problems) > 1 and (steps := recovery_steps(view.problems)):
         yield f"Next: {describe_recovery(steps)}"
-    if unchecked:
-        yield f"Not checked: {', '.join(_AREA_LABELS.get(area, area) for area in unchecked)}"
+    if not_looked_at:
+        yield f"Not checked: {', '.join(_AREA_LABELS.get(area, area) for area in not_looked_at)}"
     yield ""
 
 

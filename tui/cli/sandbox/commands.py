@@ -134,7 +134,7 @@ def _sandbox_options(command: Callable[..., R]) -> Callable[..., R]:
 @click.group(cls=CommandGroup, invoke_without_command=True)
 @_sandbox_options
 @click.pass_context
-def sandbox(context: click.Context, /, options: SandboxOptions) -> int | None:
+def sandbox(context: click.Context, /, asked: SandboxOptions) -> int | None:
     """Run a local Kafka cluster.
 
     Without a subcommand, this starts a cluster, produces sample records and opens the console. When you quit, it
@@ -145,22 +145,22 @@ def sandbox(context: click.Context, /, options: SandboxOptions) -> int | None:
         return None
     from ktui._tui.cli.sandbox.console import run_console_on_sandbox
 
-    return run_console_on_sandbox(options)
+    return run_console_on_sandbox(asked)
 
 
 @sandbox.command(cls=StrictCommand)
 @_sandbox_options
-def up(options: SandboxOptions) -> None:
+def up(asked: SandboxOptions) -> None:
     """Start the sandbox and leave it running.
 
     Does nothing if the sandbox is already running.
     """
-    box = Sandbox(build_sandbox_spec(options), print_progress)
+    box = Sandbox(build_sandbox_spec(asked), print_progress)
     offer_to_stop_orphan(box)
     status = box.up()
     if status.was_running:
         print_progress("the sandbox is already running")
-    if options.traffic:
+    if asked.traffic:
         write_traffic(status)
     print_change_result("\n".join(status_lines(box.status())))
 
@@ -168,13 +168,13 @@ def up(options: SandboxOptions) -> None:
 @sandbox.command(cls=StrictCommand)
 @click.option("--delete", "deletes_data", is_flag=True, help="Also delete the sandbox's data and logs.")
 @_sandbox_options
-def down(options: SandboxOptions, deletes_data: bool) -> None:
+def down(asked: SandboxOptions, deletes_data: bool) -> None:
     """Stop the sandbox.
 
     This also stops a sandbox that another ktui process started. The data is kept for the next `ktui sandbox up`
     unless you add --delete.
     """
-    boxes = existing_sandboxes(options, print_progress)
+    boxes = existing_sandboxes(asked, print_progress)
     for box in boxes:
         box.down(deletes_data=deletes_data)
     print_progress("the sandbox is stopped" if boxes else "no sandbox found")
@@ -183,12 +183,12 @@ def down(options: SandboxOptions, deletes_data: bool) -> None:
 @sandbox.command()
 @click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")
 @_sandbox_options
-def status(options: SandboxOptions, as_json: bool) -> None:
+def status(asked: SandboxOptions, as_json: bool) -> None:
     """Show the sandbox's nodes and addresses.
 
     Offers to stop a sandbox that was left running by a ktui process that has exited.
     """
-    boxes = sandboxes_to_show(options, print_progress)
+    boxes = sandboxes_to_show(asked, print_progress)
     statuses = [box.status() for box in boxes]
     others = [
         directory
@@ -210,7 +210,7 @@ def status(options: SandboxOptions, as_json: bool) -> None:
 @click.argument("action", type=click.Choice([fault.value for fault in FaultAction]))
 @click.argument("node")
 @_sandbox_options
-def fault(options: SandboxOptions, action: str, node: str) -> None:
+def fault(asked: SandboxOptions, action: str, node: str) -> None:
     """Inject a fault into a sandbox node.
 
     The actions are kill (SIGKILL), hang (SIGSTOP), resume (SIGCONT), stop (SIGTERM), restart, slow and
@@ -220,7 +220,7 @@ def fault(options: SandboxOptions, action: str, node: str) -> None:
     Use the node names from `ktui sandbox status`, e.g. broker-1, controller-101 or zookeeper-1. A combined node
     uses its broker name.
     """
-    box = find_sandbox_with_node(options, node, print_progress)
+    box = find_sandbox_with_node(asked, node, print_progress)
     after = box.inject_fault(FaultAction(action), node)
     state = next(node_status.state for node_status in after.nodes if node_status.name == node)
     print_change_result(f"{node} is {state}")
@@ -230,13 +230,13 @@ def fault(options: SandboxOptions, action: str, node: str) -> None:
 @click.argument("version")
 @click.argument("nodes", metavar="[NODE]...", nargs=-1)
 @_sandbox_options
-def upgrade(options: SandboxOptions, version: str, nodes: tuple[str, ...]) -> None:
+def upgrade(asked: SandboxOptions, version: str, nodes: tuple[str, ...]) -> None:
     """Restart the sandbox's nodes on another Kafka version.
 
     Restarts the given nodes, or all controllers and brokers, one at a time. The data and the feature levels are
     kept. An older version rolls the nodes back.
     """
-    box = find_sandbox_with_node(options, nodes[0] if nodes else "broker-1", print_progress)
+    box = find_sandbox_with_node(asked, nodes[0] if nodes else "broker-1", print_progress)
     print_change_result("\n".join(status_lines(box.upgrade(version, nodes))))
 
 

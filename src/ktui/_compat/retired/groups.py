@@ -30,7 +30,7 @@ def evaluate_samples(
     """Return the lag status for a window of samples, oldest first, or None if they cover too little time."""
     samples = list(samples)
     return (
-        evaluate_status(Samples.of(samples), is_held=is_held, time_lag_s=behind_s, waits=waits)
+        evaluate_status(Samples.of(samples), is_held=is_held, behind_s=behind_s, waits=waits)
         if samples
         else None
     )

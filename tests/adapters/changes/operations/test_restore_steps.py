@@ -279,7 +279,7 @@ async def test_offsets_of_a_failed_group_are_saved_privately(
     restore_to, context, upload, monkeypatch, tmp_path, result
 ) -> None:
     run = await restore_to(NEW, groups={name: {"0": 1} for name in "abcd"})
-    run.context = restore_steps.ApplyContext(context.admin, WaitPolicy(0.01, 0.005), 5, Mock())
+    run._context = restore_steps.ApplyContext(context.admin, WaitPolicy(0.01, 0.005), 5, Mock())
     operation = restore_steps.ResetOffsetsOperation
     monkeypatch.setattr(operation, "apply", commit := AsyncMock(side_effect=[result, *[CONFIRMED] * 3]))
     monkeypatch.setattr(

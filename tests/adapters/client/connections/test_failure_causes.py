@@ -127,7 +127,7 @@ async def test_a_connection_closed_during_authentication_is_not_retried() -> Non
 async def test_connection_attempts_are_logged_only_when_a_node_goes_down_or_comes_back(
     caplog: pytest.LogCaptureFixture,
 ) -> None:
-    caplog.set_level(logging.INFO, "ktui._adapters.client.connections.attempt")
+    caplog.set_level(logging.INFO, "ktui.adapters.client.connections.attempt")
     stub, network, opener = Stub(), NetworkMeter(), ConnectionOpener(PLAINTEXT)
 
     async def connect_three_times() -> None:

@@ -253,7 +253,7 @@ async def lose_ensemble(lab, lookup, monkeypatch):
     assert await min_isr(lookup) == FROM_ZNODES
     monkeypatch.setattr(srvr_module, "dial", refuse_old_port)
     discovered = lookup.pool.config_reader().discovered
-    await discovered.discard(discovered.session)
+    await discovered.discard(discovered._session)
     assert await min_isr(lookup) == WITHHELD
 
 

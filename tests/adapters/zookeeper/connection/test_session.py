@@ -393,7 +393,7 @@ async def test_zookeeper_session_refuses_write_requests(
     public = {name for name in dir(session) if not name.startswith("_")}
     assert public == {
         "start", "close", "state", "failure", "failed_rounds", "heard_at", "waiting_since", "timeout_error",
-        "get", "children", "read_many", "watch_tree",
+        "get", "children", "read_many", "read_ensemble_config", "watch_tree",
     }  # fmt: skip
     assert isinstance(session, ZNodeReader)
 

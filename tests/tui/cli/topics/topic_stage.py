@@ -57,7 +57,7 @@ class FakeCluster:
     operator: ChangeExecutor
     pool: object = None
     snapshots: int = 0
-    _confirmation: None = None
+    confirmation: None = None
 
     async def snapshot(self) -> ClusterSnapshot:
         self.snapshots += 1
