@@ -112,8 +112,6 @@ class PollSource:
             self.state, snapshot, is_resting=lambda: scope.follows_changes and self.topics.is_resting
         )
         self._snapshot, self._on_rates = snapshot, on_rates
-        self.log_dirs = LogDirsPoller(self.state, self.rates.record_log_sizes if with_rates else None)
-        self.visible = VisibleTopicsPoller(self.state, self.topics)
         self._select_pollers(
             with_settings=with_settings,
             with_log_dirs=with_log_dirs,
@@ -126,6 +124,9 @@ class PollSource:
     def _select_pollers(
         self, *, with_settings: bool, with_log_dirs: bool, with_rates: bool, counts_hidden: bool
     ) -> None:
+        """Create the remaining pollers, and list those that the options need."""
+        self.log_dirs = LogDirsPoller(self.state, self.rates.record_log_sizes if with_rates else None)
+        self.visible = VisibleTopicsPoller(self.state, self.topics)
         self._pollers: list[Poller] = [
             self.brokers, self.kind, self.controller, self.each_controller, self.topics, self.visible, self.settings,
             self.moving, self.advertised, self.mismatches, self.liveness,
