@@ -57,7 +57,7 @@ WANTED: Final = {
     "skipped-records": ("group-losing-records", "red", 11),
     "back-off-killed": STUCK,
     "back-off-killed-848": STUCK,
-    "back-off-clean": ("group-stuck", "red", 7),  # Only the commit log shows its members.
+    "back-off-clean": ("group-stuck", "red", 8),  # Only the commit log shows its members, at its turn.
     "hangs-in-turn": STUCK,
     "share-stuck": STUCK,
     "share-slow": ("group-behind", "amber", 8),  # It was slow from the start.
