@@ -58,7 +58,8 @@ def mark_width_within(room: int) -> int:
 def change_mark(change: TrafficChange, now: float, width: int, times: TimeFormatter | None = None) -> TextRun:
     """Return as much of ` stopped 6m ago, was 12` or ` paused 40s, 6m ago` as fits, down to ` stop`.
 
-    With `times`, the longest form is ` stopped 6m ago at 09:58:15, was 12`, if that time is exact.
+    With `times`, the longest form is ` stopped 6m ago at 09:58:15, was 12`, if that time is exact. In the first
+    minute, it is ` stopped at 09:58:15, was 12`.
     """
     seconds = round(now - change.at)
     # Rounded down like other ages, so that events keep their order.
@@ -71,8 +72,9 @@ def change_mark(change: TrafficChange, now: float, width: int, times: TimeFormat
     short = f" {_MARK_VERBS[change.kind]} {ago}"
     was = f", was {rate(change.before)}" if change.before else ""
     at = f" at {times.clock(change.at)}" if times and not change.may_be_earlier else ""
+    timed = f" {_MARK_VERBS[change.kind]}{at}" if at and seconds < 60 else f"{short} ago{at}"
     # The width chooses the wording, so that all marks in a column use the same one.
-    whole = (f"{short} ago{at}{was}", f"{short} ago{was}", f"{short} ago", short)
+    whole = (f"{timed}{was}", f"{short} ago{was}", f"{short} ago", short)
     verbs = whole if width >= SHORT_MARK_WIDTH else ()
     tiny = f" {_TINY_VERBS[change.kind]}"
     forms = (*verbs, f"{tiny} {ago}", tiny)

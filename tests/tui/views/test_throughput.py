@@ -115,7 +115,8 @@ async def test_topic_list_can_be_limited_to_topics_whose_traffic_recently_stoppe
     )
     async with console(small()) as ui:
         await ui.move(view)
-        assert "stopped <1m ago at 13:59:55, was 402" in ui.line_with("invoices")
+        assert "stopped at 13:59:55, was 402" in ui.line_with("invoices")
+        assert "started at 13:59:51" in ui.line_with("orders")
         await ui.press("colon")
         await ui.type("stopped")
         await ui.press("enter")
