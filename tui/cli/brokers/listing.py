@@ -66,8 +66,15 @@ async def describe_brokers(target: ConnectionConfig, ids: Sequence[int], *, as_j
         print_caveats(snapshot, snapshot.faults)
     missing = [each for each in dict.fromkeys(ids) if each not in by_id]
     for each in missing:
-        print_error(f"Broker {each} is not registered. Run `{suggest('broker', 'list')}` to see the brokers.")
+        print_error(_not_a_broker_message(snapshot, each))
     return ExitCode.REFUSED if missing else ExitCode.DONE
+
+
+def _not_a_broker_message(snapshot: ClusterSnapshot, node: int) -> str:
+    if snapshot.quorum is not None and any(voter.id == node for voter in snapshot.quorum.voters):
+        command = suggest("quorum", "describe")
+        return f"Node {node} is a KRaft controller, not a registered broker. Run `{command}` to see the controllers."
+    return f"Broker {node} is not registered. Run `{suggest('broker', 'list')}` to see the brokers."
 
 
 async def _read_brokers(target: ConnectionConfig) -> tuple[ClusterSnapshot, Sequence[Problem]]:

@@ -5,11 +5,15 @@ from __future__ import annotations
 import json
 import socket
 from collections.abc import Iterator
+from dataclasses import replace
+from unittest.mock import AsyncMock
 
 import pytest
 
 from ktui._adapters.client.connections.codec import ApiKey
 from ktui._adapters.client.connections.config import ConnectionConfig
+from ktui._adapters.cluster.model import Quorum, QuorumReplica
+from ktui._tui.cli.brokers import listing
 from ktui._tui.cli.brokers.listing import describe_brokers, list_brokers
 from ktui._tui.cli.cluster.status import _run_status
 from tests.support.clusters import foreign
@@ -58,3 +62,19 @@ async def test_describe_suggests_reading_configs_only_from_a_broker_that_respond
     await describe_brokers(target, [broker], as_json=False)
     output = capsys.readouterr().out
     assert ("partition list" in output, "config get" in output) == (True, responds)
+
+
+async def test_describe_points_to_the_quorum_for_a_node_that_is_only_a_controller(
+    target: ConnectionConfig, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    snapshot, problems = await listing._read_brokers(target)
+    quorum = Quorum(101, 1, 0, (QuorumReplica(101, 0, 0, 0),), ())
+    monkeypatch.setattr(
+        listing, "_read_brokers", AsyncMock(return_value=(replace(snapshot, quorum=quorum), problems))
+    )
+    assert await describe_brokers(target, [101, 9], as_json=False) == 1
+    errors = capsys.readouterr().err.splitlines()[-2:]
+    assert [("quorum describe" in line, "broker list" in line) for line in errors] == [
+        (True, False),
+        (False, True),
+    ]
