@@ -105,17 +105,17 @@ class ApplyContext:
             return None, self._report_lost(str(error))
         return (None, self.report_timeout()) if _has_timed_out(response) else (response, None)
 
-    async def wait_for_proof(self, proof: Proof[T]) -> bool:
+    async def wait_for_proof(self, proof: Proof[T], *, backs_off: bool = False) -> bool:
         """Poll until the server reports the expected value, and return False if the wait times out.
 
-        A failed read counts as not matching.
+        A failed read counts as not matching. `backs_off` spares an HTTP server that has just failed to respond.
         """
 
         async def has_taken_effect() -> bool:
             actual = await best_effort(proof.read(), within_s=self.timeout_s)
             return actual is not UNKNOWN and actual == proof.asked
 
-        return await self.patience.poll_until(has_taken_effect, bool)
+        return await self.patience.poll_until(has_taken_effect, bool, backs_off=backs_off)
 
     def _report_lost(self, message: str) -> str:
         """Report that the outcome is being checked, and return the message, which the outcome will include."""

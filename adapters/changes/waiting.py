@@ -8,8 +8,9 @@ from __future__ import annotations
 import asyncio
 import time
 from collections.abc import Awaitable, Callable, Collection
+from dataclasses import replace
 from functools import partial
-from typing import TypeVar
+from typing import Final, TypeVar
 
 from ktui._adapters.changes.admin import AdminClient
 from ktui._adapters.changes.evidence import ChangeEvidence
@@ -22,6 +23,9 @@ from ktui._adapters.common.errors import AdapterError, AuthorizationError
 from ktui._frozen import frozen
 
 T = TypeVar("T")
+
+_BACKOFF_FACTOR: Final = 1.5
+_MAX_BACKOFF_INTERVALS: Final = 10
 
 
 @frozen
@@ -43,15 +47,20 @@ class WaitPolicy:
         await asyncio.sleep(min(self.poll_s, remaining))
         return True
 
-    async def poll_until(self, look: Callable[[], Awaitable[T]], is_over: Callable[[T], bool]) -> T:
+    async def poll_until(
+        self, look: Callable[[], Awaitable[T]], is_over: Callable[[T], bool], *, backs_off: bool = False
+    ) -> T:
         """Call `look` repeatedly until `is_over` accepts its result or the wait times out, and return the last
-        result.
+        result. With `backs_off`, the pauses grow.
         """
-        deadline = self.deadline()
+        deadline, policy = self.deadline(), self
         while True:
             status = await look()
-            if is_over(status) or not await self.pause(deadline):
+            if is_over(status) or not await policy.pause(deadline):
                 return status
+            if backs_off:
+                poll_s = min(policy.poll_s * _BACKOFF_FACTOR, self.poll_s * _MAX_BACKOFF_INTERVALS)
+                policy = replace(self, poll_s=poll_s)
 
 
 @frozen

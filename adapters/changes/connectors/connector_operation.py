@@ -116,7 +116,9 @@ class ConnectorOperation(Operation[C]):
         """
         return ChangeEvidence(
             lost,
-            await context.wait_for_proof(Proof(True, partial(self.is_applied, change))),
+            await context.wait_for_proof(
+                Proof(True, partial(self.is_applied, change)), backs_off=lost is not None
+            ),
             done=f"{change.connector} is {self.done}.",
             unknown=f"It is unknown whether {change.connector} was {self.done}.",
             unconfirmed=f"The Connect worker accepted the request, but {change.connector} is not {self.done} yet.",

@@ -38,7 +38,7 @@ class RunningOperation(ConnectorOperation[C]):
 
     async def apply(self, context: ApplyContext, plan: ChangePlan, change: C) -> ChangeEvidence:
         lost = await self.send(context, plan, change)
-        if lost is not None and not await context.wait_for_proof(self.proof(change)):
+        if lost is not None and not await context.wait_for_proof(self.proof(change), backs_off=True):
             return ChangeEvidence(
                 lost, False, unknown=f"It is unknown whether {change.connector} was {self.done}."
             )
@@ -79,7 +79,11 @@ def _never(found: Connector) -> bool:
 
 
 async def wait_until_settled(
-    context: ApplyContext, change: ConnectorChange, is_sure: Callable[[Connector], bool] = _never
+    context: ApplyContext,
+    change: ConnectorChange,
+    is_sure: Callable[[Connector], bool] = _never,
+    *,
+    backs_off: bool = False,
 ) -> Connector | None:
     """Poll the connector until its state stops changing or `is_sure` accepts it, and return its status.
 
@@ -100,7 +104,7 @@ async def wait_until_settled(
             return False
         return is_sure(found) or time.monotonic() - since >= _STABLE_FRACTION * context.patience.wait_s
 
-    return await context.patience.poll_until(poll, is_settled)
+    return await context.patience.poll_until(poll, is_settled, backs_off=backs_off)
 
 
 def _states(found: Connector) -> tuple[str, ...]:

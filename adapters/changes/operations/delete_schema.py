@@ -185,7 +185,8 @@ class DeleteSchemaOperation(SchemaOperation[DeleteSchema]):
             is_deleted = await context.wait_for_proof(
                 Proof(
                     no_versions, lambda: call_registry(partial(change.remaining_versions, with_deleted=False))
-                )
+                ),
+                backs_off=True,
             )
             lost = None if is_deleted else lost
         if change.for_good and lost is None:
@@ -206,7 +207,8 @@ class DeleteSchemaOperation(SchemaOperation[DeleteSchema]):
                 Proof(
                     no_versions,
                     lambda: call_registry(partial(change.remaining_versions, with_deleted=change.for_good)),
-                )
+                ),
+                backs_off=lost is not None,
             ),
             done=f"Deleted {change.text}{permanently}.",
             unknown=f"It is unknown whether {change.text} was deleted{permanently}.",

@@ -148,7 +148,7 @@ class RegisterSchemaOperation(SchemaOperation[RegisterSchema]):
             found.extend(() if number is None else (number,))
             return number is not None
 
-        is_seen = await context.wait_for_proof(Proof(True, is_registered))
+        is_seen = await context.wait_for_proof(Proof(True, is_registered), backs_off=lost is not None)
         return ChangeEvidence(
             lost,
             is_seen,

@@ -45,7 +45,10 @@ class ResumeConnectorOperation(ConnectorOperation[ResumeConnector]):
         """
         lost = await self.send(context, plan, change)
         found = await wait_until_settled(
-            context, change, lambda found: bool(found.tasks) and self.has_taken_effect(found)
+            context,
+            change,
+            lambda found: bool(found.tasks) and self.has_taken_effect(found),
+            backs_off=lost is not None,
         )
         return ChangeEvidence(
             lost,

@@ -158,7 +158,8 @@ class SetCompatibilityOperation(SchemaOperation[SetCompatibility]):
         return ChangeEvidence(
             lost,
             await context.wait_for_proof(
-                Proof(change.rule, lambda: call_registry(change.read_current_level))
+                Proof(change.rule, lambda: call_registry(change.read_current_level)),
+                backs_off=lost is not None,
             ),
             done=f"Set the compatibility level of {change.text} to {level or 'the global level'}.",
             unknown=f"It is unknown whether {change.text} was changed.",

@@ -22,6 +22,7 @@ from ktui._adapters.common.errors import GuardError, RequestError, UnknownOutcom
 from ktui._adapters.common.web_address import parse_web_address
 from ktui._adapters.connectors.worker import ConnectWorker
 from tests.adapters.changes.fake_admin import FakeAdmin
+from tests.adapters.changes.pauses import record_pauses
 from tests.adapters.connectors.stub_worker import StubWorker
 
 Make = Callable[[Callable[[ConnectWorker, str], ConnectorChange]], Awaitable[ChangeOutcome]]
@@ -165,3 +166,23 @@ async def test_connector_change_is_read_back_and_not_resent_after_a_gateway_erro
         await apply_change(DeleteConnector)
     assert stub.changes == ["DELETE /connectors/to-s3"]
     assert stub.received[-1].startswith("GET")
+
+
+@pytest.mark.parametrize(
+    ("kind", "method"), [(DeleteConnector, "DELETE"), (RestartConnector, "POST"), (ResumeConnector, "PUT")]
+)
+async def test_read_back_backs_off_after_a_gateway_error(stub, apply_change, monkeypatch, kind, method):
+    if kind is ResumeConnector:
+        stub.put("to-s3", "PAUSED", "UNASSIGNED")  # A settled state would end the wait early.
+    stub.refuses[method] = (504, "<html>")
+    pauses = record_pauses(monkeypatch, 8)
+    with pytest.raises(UnknownOutcomeError):
+        await apply_change(kind)
+    assert pauses[:3] + pauses[-2:] == pytest.approx([0.01, 0.015, 0.0225, 0.1, 0.1])
+
+
+async def test_read_back_keeps_its_interval_after_an_accepted_change(stub, apply_change, monkeypatch):
+    stub.takes_effect = False
+    pauses = record_pauses(monkeypatch, 3)
+    await apply_change(PauseConnector)
+    assert pauses == [0.01] * 3

@@ -23,6 +23,7 @@ from ktui._adapters.common.errors import ConfigError, ConnectionLostError, Reque
 from ktui._adapters.records.decoding.registry_client import RegistryError
 from ktui._adapters.schemas.subjects import SubjectRegistry, SubjectVersion
 from tests.adapters.changes.fake_admin import FakeAdmin
+from tests.adapters.changes.pauses import record_pauses
 from tests.adapters.schemas.stateful_registry import (
     APICURIO,
     CONFLUENT_5_4,
@@ -397,6 +398,17 @@ async def test_outcome_is_unknown_if_a_deletion_gets_a_gateway_error_and_the_sub
     server.statuses["DELETE"] = (502, "")
     with pytest.raises(UnknownOutcomeError, match="502"):
         await delete(operator, DeleteSchema(registry, "orders-value"))
+
+
+@pytest.mark.parametrize("for_good", [False, True])
+async def test_read_back_backs_off_after_a_gateway_error(server, registry, operator, monkeypatch, for_good):
+    monkeypatch.setattr(server, "_delete", lambda *_: [])
+    server.statuses["DELETE"] = (504, "")
+    pauses = record_pauses(monkeypatch, 3)
+    plan = await operator.plan(DeleteSchema(registry, "orders-value", for_good=for_good))
+    with pytest.raises(UnknownOutcomeError):
+        await operator.apply(plan, typed=plan.confirmation.expected)
+    assert [pause / pauses[0] for pause in pauses[:3]] == pytest.approx([1, 1.5, 2.25])
 
 
 def registration(registry, subject):
