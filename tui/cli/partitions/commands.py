@@ -21,6 +21,16 @@ _STATES: Final = (
 """The values of `State`, which takes too long to import for a help page. A test keeps the two in step."""
 
 
+class _StateChoice(click.Choice):  # type: ignore[type-arg]
+    """A state by its name, or as the table prints it, such as `at min ISR`."""
+
+    def convert(self, value: Any, param: click.Parameter | None, ctx: click.Context | None) -> Any:
+        from ktui._tui.text.partition_states import STATE_TEXTS
+
+        printed = {run.text.lower(): state.value for state, run in STATE_TEXTS.items()}
+        return super().convert(printed.get(value.lower(), value), param, ctx)
+
+
 @click.group(cls=CommandGroup)
 def partition() -> None:
     """List and reassign partitions, balance disks and elect leaders."""
@@ -51,7 +61,7 @@ def partition() -> None:
     "--state",
     "states",
     multiple=True,
-    type=click.Choice(_STATES, case_sensitive=False),
+    type=_StateChoice(_STATES, case_sensitive=False),
     metavar="STATE",
     help=f"List the partitions in this state (repeatable): {', '.join(_STATES)}. under-replicated and reassigning "
     "include partitions that are also in a worse state.",

@@ -20,6 +20,7 @@ from ktui._adapters.cluster.partition_states import State
 from ktui._adapters.cluster.topics import Topic, TopicMap
 from ktui._tui.cli.partitions import commands, listing
 from ktui._tui.cli.partitions.listing import PartitionFilter, list_partitions
+from ktui._tui.text.partition_states import STATE_TEXTS
 from tests.tui.cli.topics.topic_stage import FULL, SNAPSHOT, rows
 
 CLUSTER = replace(
@@ -49,6 +50,13 @@ async def test_list_asks_a_broker_for_configs_only_when_status_would(monkeypatch
 
 def test_state_option_offers_every_state() -> None:
     assert sorted(commands._STATES) == sorted(State)
+
+
+@pytest.mark.parametrize("state", State)
+def test_state_option_accepts_a_state_as_it_is_printed(state: State) -> None:
+    args = ["--state", STATE_TEXTS[state].text, "--state", state.value]
+    context = commands.partition.commands["list"].make_context("list", args)
+    assert context.params["states"] == (state.value, state.value)
 
 
 @pytest.mark.parametrize(
