@@ -431,6 +431,8 @@ class TailView(View):
     def why_unavailable(self, command: str) -> str | None:
         if command in ("open", "copy") and self.lines.cursor is None:
             return "The list has no records."
+        if command in ("pin-tail", "stop-reading") and self._run is not None:
+            return "The tail has ended, so there is nothing to pin or stop."
         return super().why_unavailable(command)
 
     def run_command(self, name: str) -> None:

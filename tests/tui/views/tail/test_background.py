@@ -136,3 +136,12 @@ async def test_the_key_bar_offers_to_unpin_a_pinned_tail(tails):
         assert "_ pin" in ui.lines[-1]
         await ui.press("underscore")
         assert "_ unpin" in ui.lines[-1]
+
+
+@pytest.mark.parametrize("key", ["underscore", "ctrl+x"])
+async def test_a_tail_that_has_ended_says_why_it_cannot_be_pinned_or_stopped(tails, key):
+    async with tail_of(tails) as ui:
+        await publish_tail(ui, tails.last, numbered(1), state=TailState.ENDED)
+        await ui.press(key)
+        await ui.until(lambda: "has ended" in ui.text)
+        assert "Open a topic" not in ui.text
