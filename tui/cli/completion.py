@@ -106,10 +106,11 @@ def completion(shell: str) -> None:
 
 def complete_profile(_context: click.Context, _option: click.Parameter, begun: str) -> list[CompletionItem]:
     """Return the profile names that start with `begun`, or an empty list if `config.toml` cannot be read."""
+    from ktui._tui.cli.completing.names import profile_items
     from ktui._tui.profiles.config import read_config
 
     try:
         profiles = read_config().profiles
     except ConfigError:
         return []
-    return [CompletionItem(name) for name in profiles if name.startswith(begun)]
+    return profile_items([name for name in profiles if name.startswith(begun)], begun)

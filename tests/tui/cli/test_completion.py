@@ -282,3 +282,26 @@ def test_real_shell_inserts_any_name_as_text(shell, names, tmp_path, monkeypatch
             )
             terminal.wait_for(f"done{count}")
     assert got.read_text().replace("--group=", "").splitlines() == [*names.values()]
+
+
+@pytest.mark.parametrize("shell", ["bash", "zsh"])
+def test_real_shell_inserts_a_profile_name_as_one_word(shell, tmp_path, monkeypatch) -> None:
+    option, setup = SHELLS[shell]
+    if not (program := shutil.which(shell)):
+        pytest.skip(f"needs {shell}")
+    config_path().parent.mkdir(parents=True)
+    config_path().write_text("[profiles.'my prod']\nzookeeper = 'h:1'\n[profiles.test]\nzookeeper = 'h:1'\n")
+    monkeypatch.chdir(tmp_path)
+    env = {
+        "PATH": f"{Path(sys.executable).parent}:{os.environ['PATH']}",
+        "HOME": str(tmp_path),
+        "XDG_CONFIG_HOME": os.environ["XDG_CONFIG_HOME"],
+    }
+    with Terminal([program, option], env=env) as terminal:
+        terminal.type(f"{setup}; echo load''ed\r")
+        terminal.wait_for("loaded")
+        for count, typed in enumerate(("-p m", "-p 'm", "-p t", "--profile=t")):
+            terminal.type(f"ktui topic list {typed}\t\recho done''{count}\r")
+            terminal.wait_for(f"done{count}")
+    words = ["-p", "my prod", "-p", "my prod", "-p", "test", "--profile=test"]
+    assert (tmp_path / "got").read_text().splitlines() == words

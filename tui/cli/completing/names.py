@@ -44,6 +44,15 @@ def complete_names(kind: Kind, context: click.Context, begun: str) -> list[Compl
         for name in saved_names(target, kind)
         if name.startswith(begun) and (begun or name[0] not in unsafe)
     ]
+    return _name_items(names, begun)
+
+
+def profile_items(names: list[str], begun: str) -> list[CompletionItem]:
+    """Return the items for profile names, which the scripts of earlier releases complete too, but without quotes."""
+    return _name_items(names, begun) if _TYPED in os.environ else [CompletionItem(name) for name in names]
+
+
+def _name_items(names: list[str], begun: str) -> list[CompletionItem]:
     if _TYPED in os.environ:
         names = bash_replacements(
             os.environ[_TYPED], os.environ[_REPLACED], [name[len(begun) :] for name in names]
