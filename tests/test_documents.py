@@ -15,6 +15,9 @@ import pytest
 
 from ktui._tui.actions.commands import COMMANDS
 from ktui._tui.cli.root import command_line
+from ktui._tui.views.brokers import rows as broker_rows
+from ktui._tui.views.partitions import rows as partition_rows
+from ktui._tui.views.topics import rows as topic_rows
 from tests.tools import manual
 
 ROOT: Final = Path(__file__).resolve().parents[1]
@@ -71,6 +74,25 @@ def test_table_of_contents_lists_every_page_of_the_manual() -> None:
     contents = ROOT / "docs/README.md"
     listed = {contents.parent / path for path in re.findall(r"\]\(([^)]+\.md)\)", contents.read_text())}
     assert listed == set(contents.parent.rglob("*.md")) - {contents}
+
+
+def test_every_picture_is_shown_in_a_document() -> None:
+    shown = {name for path in DOCUMENTS for name in re.findall(r"screenshots/([\w.-]+)\)", path.read_text())}
+    assert shown == {path.name for path in (ROOT / "screenshots").iterdir()}
+
+
+def test_the_page_about_the_main_screens_explains_every_column() -> None:
+    page = (ROOT / "docs/screens.md").read_text()
+    tables = {
+        "Brokers": broker_rows.columns(0, has_counters=True),
+        "Topics": topic_rows.COLUMNS,
+        "Partitions": partition_rows.COLUMNS,
+    }
+    for screen, columns in tables.items():
+        section = page.split(f"\n## {screen} ")[1].split("\n## ")[0]
+        explained = {name for cell in re.findall(r"^\| (.*?) \|", section, re.M) for name in cell.split(", ")}
+        titles = {re.split(r"\s{2,}| est", column.title.strip())[0] for column in columns}
+        assert titles - explained <= {"ID", "HOST", "RACK", "NAME", "TOPIC"}, screen
 
 
 def test_the_console_has_every_command_and_key_that_the_guide_names() -> None:

@@ -3,15 +3,16 @@
 from __future__ import annotations
 
 import asyncio
+import json
 import re
-import sys
 import tempfile
 import time
-from collections.abc import Awaitable, Callable, Iterator
+from collections.abc import Callable, Iterator
 from datetime import UTC
 from pathlib import Path
 from typing import Any, Final
 
+from confluent_kafka import Producer
 from textual.pilot import Pilot
 
 from ktui._adapters.cluster.model import BrokerState, ClusterSnapshot
@@ -46,6 +47,19 @@ FAILURES: Final = (
     (7, "java.lang.IllegalArgumentException", "Order {} has no currency"),
     (2, "com.shop.UnknownCustomerException", "Order {} belongs to a deleted customer"),
 )
+PARCEL_STEPS: Final = (
+    (310, "label printed", "Leeds", None),
+    (288, "picked up", "Leeds", "van-12"),
+    (251, "sorted", "Leeds", None),
+    (224, "in transit", "Leeds", "truck-3"),
+    (163, "sorted", "Bristol", None),
+    (141, "out for delivery", "Bristol", "van-40"),
+    (97, "nobody home", "Bristol", "van-40"),
+    (74, "back at depot", "Bristol", None),
+    (38, "out for delivery", "Bristol", "van-41"),
+    (0, "delivered", "Bristol", "van-41"),
+)
+"""The history of each parcel: minutes before its delivery, status, depot and vehicle."""
 PROFILES: Final = """
 [profiles.sandbox]
 bootstrap_servers = "{servers}"
@@ -102,7 +116,7 @@ def command(words: str) -> tuple[str, ...]:
 
 
 def fill(servers: str) -> None:
-    """Add what the sample traffic lacks: a topic that uses disk space, and dead-letter records."""
+    """Add what the sample traffic lacks: a topic that uses disk space, dead-letter records and keys with a history."""
     client = Librdkafka(servers)
     client.create("images", len(IMAGES), 2)
     client.create("invoices", 1, 3)
@@ -110,6 +124,22 @@ def fill(servers: str) -> None:
     images = (index for index, count in enumerate(IMAGES) for _ in range(count))
     write(servers, (Written("images", index, None, bytes(500_000)) for index in images))
     write(servers, dead_letters())
+    client.create("parcels", 3, 3)
+    write_parcels(servers)
+
+
+def write_parcels(servers: str) -> None:
+    """Write the interleaved histories of 200 parcels, the last of which has just been delivered."""
+    producer, now = Producer({"bootstrap.servers": servers, "partitioner": "murmur2_random"}), time.time()
+    events = [
+        (now - 60 * minutes - 37.3 * (1_200 - parcel) - parcel * minutes % 5_303 / 97, parcel, fields)
+        for parcel in range(1_000, 1_200)
+        for minutes, *fields in PARCEL_STEPS
+    ]
+    for at, parcel, fields in sorted(events, key=lambda event: event[0]):
+        value = json.dumps(dict(zip(("status", "depot", "vehicle"), fields, strict=True)))
+        producer.produce("parcels", value, f"P{parcel}", timestamp=round(1_000 * at))
+    assert producer.flush(PATIENCE_S) == 0
 
 
 def dead_letters() -> Iterator[Written]:
@@ -125,34 +155,31 @@ def dead_letters() -> Iterator[Written]:
         yield Written("invoices-dlt", 0, b"c40", value, headers)
 
 
-async def take_screenshots(sandbox: Sandbox, work: Callable[[Studio], Awaitable[None]]) -> None:
-    feed = Feed(target(sandbox.bootstrap_servers, zookeeper=sandbox.zookeeper))
+async def take_screenshots(sandbox: Sandbox) -> None:
+    feed = Feed(target(sandbox.bootstrap_servers))
     app = KtuiApp(feed, ConsoleSettings(name="sandbox", connection_words=("-b", "localhost:9092")), zone=UTC)
     async with app.run_test(size=SIZE) as pilot:
         studio = Studio(app, pilot)
         await studio.until(is_fully_loaded)
-        await asyncio.sleep(TRAFFIC_S)
-        await work(studio)
+        await asyncio.sleep(TRAFFIC_S + HISTORY_S)
+        await healthy_shots(studio)
+        await task_shots(studio)
+        await outage_shots(sandbox, studio)
     feed.stop()
 
 
-async def kraft_shots(sandbox: Sandbox, studio: Studio) -> None:
-    await asyncio.sleep(HISTORY_S)
-    await studio.take("overview", "1")
-    await studio.take("brokers", "2")
-    await studio.take("quorum", "9")
+async def healthy_shots(studio: Studio) -> None:
     await studio.take("topics", "3", after_s=TAIL_S)
-    await studio.take("partitions", "4", after_s=TAIL_S)
     await studio.take("tail", *command("tail orders"), showing="amount", after_s=TAIL_S)
-    await studio.take(
-        "pinned-tail", *command("tail orders c42"), "_", "4", showing="matched", after_s=2 * TAIL_S
-    )
+    await studio.take("key-history", *command("tail parcels P1042"), showing="delivered", after_s=TAIL_S)
     await studio.pilot.press("ctrl+x")
     await studio.take("help", "3", "?", after_s=2 * TAIL_S)
     await studio.take("create-topic", "escape", "n")
     await studio.take("delete-topic", "escape", *command("delete orders"), showing="billing")
     await studio.pilot.press("escape")
-    await task_shots(studio)
+
+
+async def outage_shots(sandbox: Sandbox, studio: Studio) -> None:
     # The broker has the only replica of a topic, so its loss ranks above the stuck group.
     victim = Librdkafka(sandbox.bootstrap_servers).topic("audit")[0].leader
     await asyncio.to_thread(sandbox.inject_fault, FaultAction.KILL, f"broker-{victim}")
@@ -160,9 +187,8 @@ async def kraft_shots(sandbox: Sandbox, studio: Studio) -> None:
     await studio.until(lambda s: s.topics.health.under_replicated > 0)
     await studio.take("overview-broker-missing", "1", after_s=TRAFFIC_S)
     await studio.take("brokers-broker-missing", "2")
-    await studio.take("problems", "5")
+    await studio.take("partitions", "4", after_s=TAIL_S)
     await studio.take("events", "7", "enter", after_s=2.0)
-    await studio.take("chart", "1", "c")
     await studio.take("may-it-stop-broker-missing", "2", "B", "g", showing="already down", after_s=TAIL_S)
     await all_clusters(sandbox.bootstrap_servers)
 
@@ -198,33 +224,19 @@ async def all_clusters(servers: str) -> None:
         known.stop()
 
 
-async def zookeeper_shots(_: Sandbox, studio: Studio) -> None:
-    await studio.take("overview-zookeeper", "1")
-    await studio.take("quorum-zookeeper", "9")
-
-
-SHOTS: Final = {SandboxMode.KRAFT: kraft_shots, SandboxMode.ZOOKEEPER: zookeeper_shots}
-
-
 def main() -> None:
     FOLDER.mkdir(exist_ok=True)
-    kinds = [SandboxMode(word) for word in sys.argv[1:]] or list(SHOTS)
-    for mode in kinds:
-        with tempfile.TemporaryDirectory() as folder:
-            sandbox = Sandbox(SandboxSpec(mode, Path(folder)), print, is_guarded=True)
-            traffic = Traffic(sandbox.up().bootstrap_servers, 3)
-            try:
-                traffic.start()
-                fill(sandbox.bootstrap_servers)
-                with shaped_traffic(sandbox.bootstrap_servers):
-                    asyncio.run(_session(sandbox, mode))
-            finally:
-                traffic.stop()
-                sandbox.down(deletes_data=True)
-
-
-async def _session(sandbox: Sandbox, mode: SandboxMode) -> None:
-    await take_screenshots(sandbox, lambda studio: SHOTS[mode](sandbox, studio))
+    with tempfile.TemporaryDirectory() as folder:
+        sandbox = Sandbox(SandboxSpec(SandboxMode.KRAFT, Path(folder)), print, is_guarded=True)
+        traffic = Traffic(sandbox.up().bootstrap_servers, 3)
+        try:
+            traffic.start()
+            fill(sandbox.bootstrap_servers)
+            with shaped_traffic(sandbox.bootstrap_servers):
+                asyncio.run(take_screenshots(sandbox))
+        finally:
+            traffic.stop()
+            sandbox.down(deletes_data=True)
 
 
 if __name__ == "__main__":

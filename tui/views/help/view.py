@@ -68,12 +68,12 @@ _GROUP_HELP: Final = (
     "STUCK (STALLED): the partition is assigned, but its committed offset has not moved for much longer than usual.",
     "lagging: the group may be stuck or slow, but it is too early to tell.",
     "NO CONSUMERS (STOPPED): the partition is not assigned, and its committed offset is not moving. "
-    "Lists show it in grey unless it is a problem.",
+    "Lists show it in gray unless it is a problem.",
     "OPEN TRANSACTION: the next record is part of an open transaction, which blocks read_committed consumers.",
     "BEYOND END: the committed offset is past the end offset, because the topic was recreated or lost records. "
     "The lag is undefined, and auto.offset.reset determines where consumers resume.",
     "RECORDS LOST: records were deleted before the group consumed them.",
-    "no consumers (grey): the group is empty, which is not a problem so far.",
+    "no consumers (gray): the group is empty, which is not a problem so far.",
     "no commits: members have partitions assigned, but have not committed any offsets.",
     "unknown: the group's coordinator is unavailable.",
     "… : the group has been observed for less than 20 seconds.",
