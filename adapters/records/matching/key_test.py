@@ -274,6 +274,9 @@ class KeyTest:
             or not (self.hex.is_requested or self._seeks_digits)
         ):
             return needles
+        # A whole number among integer keys means one of them, and each needle takes another pass over the data.
+        if self.typed and _INTEGER_FORMS.intersection(self.typed.encodings).issuperset(forms):
+            return needles
         return [*needles, *self.hex.needles]
 
     def _decoded_needles(self, forms: Collection[TextForm]) -> list[bytes]:

@@ -105,6 +105,14 @@ async def test_digits_that_are_few_absent_or_not_displayed_leave_a_miss_complete
     assert (offsets(run), run.view().has_undecoded) == ([], False)
 
 
+@pytest.mark.parametrize(("name", "seeks_digits"), [("longs", False), ("ids", True)])
+async def test_whole_number_is_not_sought_as_hexadecimal_among_integer_keys(monkeypatch, name, seeks_digits):
+    needles = set()
+    monkeypatch.setattr(matcher, "find_last", lambda _data, needle, *_: needles.add(needle) or -1)
+    await search("key=12345678", records(name))
+    assert (bytes.fromhex("12345678") in needles) is seeks_digits
+
+
 async def test_digits_in_a_key_cast_no_doubt_on_a_match_or_a_negation():
     found = await search(SHA[:7], [*records("sha"), record(100, b"k", SHA[:7].encode())])
     assert (offsets(found), found.view().has_undecoded) == ([100], False)
