@@ -4,8 +4,6 @@ from __future__ import annotations
 
 import json
 import os
-import subprocess
-import sys
 from contextlib import closing, suppress
 
 import pytest
@@ -16,6 +14,7 @@ from ktui._tui.actions.screens import SCREENS
 from tests.support.clients.independent import Librdkafka, wait_until
 from tests.support.clusters.factory import running_sandbox
 from tests.support.patience import SERVER_PATIENCE_S
+from tests.support.programs.freezes import StepLimits, run_watched
 from tests.support.programs.random_input import Run
 from tests.support.shards import TESTS
 
@@ -49,24 +48,19 @@ def play(sandbox, topic, directory, **options):
     """Run the program in a new directory, and return the dialogs that it reached."""
     address, nodes = sandbox.bootstrap_servers, sandbox.status().nodes
     ports = [port for node in nodes for port in (node.port, node.controller_port) if port]
-    run = Run(
-        address=address,
-        ports=ports,
-        topic=topic,
-        group=fill(address, topic),
-        freeze_s=SERVER_PATIENCE_S,
-        **options,
-    )
+    run = Run(address=address, ports=ports, topic=topic, group=fill(address, topic), **options)
     directory.mkdir()
     inherited = {name: value for name, value in os.environ.items() if not name.startswith("XDG_")}
-    done = subprocess.run(
-        [sys.executable, "-u", "-m", Run.__module__, json.dumps(run)],
+    done = run_watched(
+        ["-m", Run.__module__, json.dumps(run)],
+        StepLimits(),
         env={**inherited, "HOME": str(directory), "TMPDIR": str(directory), "PYTHONPATH": str(TESTS.parent)},
-        cwd=directory, capture_output=True, text=True, check=False,
-    )  # fmt: skip
-    last_lines = done.stdout.splitlines()[-20:]
-    if done.returncode:
-        pytest.fail("\n".join((f"seed {run.seed}", *last_lines, done.stderr)), pytrace=False)
+        cwd=directory,
+    )
+    last_lines = done.output.splitlines()[-20:]
+    if done.code:
+        failure = f"frozen and {done.freeze}" if done.freeze else "crashed"
+        pytest.fail("\n".join((f"seed {run.seed}: {failure}", *last_lines, done.errors)), pytrace=False)
     reached = json.loads(last_lines[-1])
     assert not reached["errors"], "\n".join(reached["errors"])
     assert set(reached["screens"]) == {screen.name for screen in SCREENS}

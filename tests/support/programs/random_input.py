@@ -1,4 +1,6 @@
-"""A program that sends seeded random input to a live console, and fails if the console crashes or freezes.
+"""A program that sends seeded random input to a live console, and fails if the console crashes.
+
+Each action starts a line of output, so `freezes.py` can tell when the console no longer responds.
 
 It has its own process, so that a blocked event loop can be reported, and so that random text in a path or an address
 cannot reach beyond the current directory and the cluster. The console has no terminal, and nothing waits for it to
@@ -10,7 +12,6 @@ be idle, which makes an action cheap and lets actions race. A seed fixes the inp
 from __future__ import annotations
 
 import asyncio
-import faulthandler
 import json
 import logging
 import os
@@ -95,7 +96,6 @@ class Run(NamedTuple):
     topic: str
     group: str
     applies_changes: bool
-    freeze_s: float
 
 
 class RandomUser:
@@ -129,11 +129,8 @@ class RandomUser:
         await self.visit(SCREENS[0])
 
     async def until(self, condition) -> None:
-        """Wait for a condition. A wait that does not end is a freeze, even if it blocks the event loop."""
-        faulthandler.dump_traceback_later(2 * self.run.freeze_s, exit=True, file=sys.__stderr__)
-        async with asyncio.timeout(self.run.freeze_s):
-            while self.app.failure is None and not condition():  # noqa: ASYNC110
-                await asyncio.sleep(0.002)
+        while self.app.failure is None and not condition():  # noqa: ASYNC110
+            await asyncio.sleep(0.002)
         if self.app.failure is not None:
             raise self.app.failure
         self.dialogs.update(type(screen).__name__ for screen in self.app.screen_stack[1:])
@@ -152,12 +149,12 @@ class RandomUser:
     async def visit(self, screen) -> None:
         """Close all dialogs with `escape`, which proves that the console responds, and open a screen."""
         place = Location(screen.name, self.subject(screen))
-        async with asyncio.timeout(self.run.freeze_s):
-            while True:
-                await self.settle()
-                if len(self.app.screen_stack) == 1:
-                    break
-                self.press("escape")
+        print(f"\nvisit {screen.name}", end=" ")
+        while True:
+            await self.settle()
+            if len(self.app.screen_stack) == 1:
+                break
+            self.press("escape")
         # One random key must not keep the rest of the run away from changes or live data.
         self.app.state.settings = replace(self.app.state.settings, lock=WriteLock(is_locked=False))
         if self.app.state.is_paused:
@@ -307,6 +304,7 @@ async def main(run: Run) -> None:
     logging.getLogger().addHandler(log := ErrorLog())
     if not run.applies_changes:
         ChangeExecutor.apply = refuse_change
+    print("\nstart", end=" ")
     feed = Feed(target(run.address))
     app = KtuiApp(feed, ConsoleSettings("sandbox", backfills=True))
     app.leave = lambda code: None  # `q` must not end the run.
@@ -314,6 +312,7 @@ async def main(run: Run) -> None:
     async with app.run_test(size=user.size, notifications=True):
         await user.play()
         errors = list(log.errors)
+        print("\nstop", end=" ")
     feed.stop()
     print(
         "\n"
