@@ -12,7 +12,7 @@ from kio.serial import entity_reader
 from ktui._adapters.client.connections.codec import ApiKey
 from tests.adapters.client.connections.scripted_link import response
 from tests.benchmarks.counted.inside.lockstep import EPOCH
-from tests.benchmarks.counted.logs import GrowingLog, StoredLog
+from tests.benchmarks.counted.logs import GrowingLog, StoredLog, WrittenLog
 from tests.support.kio_schemas import load_request_schema
 from tests.support.network.simulated_cluster import BROKERS, HOST, SimulatedCluster, Values
 
@@ -22,7 +22,10 @@ RATE: Final = 50
 """The records per second in each partition of the first topic. The next ones have fewer, as ties would reorder rows."""
 COMMIT_DELAY_S: Final = 2
 _ALL_OPERATIONS: Final = 0x1FF8
-_CHANGING: Final = (ApiKey.LIST_OFFSETS, ApiKey.FETCH, ApiKey.OFFSET_FETCH, ApiKey.DESCRIBE_LOG_DIRS)
+_CHANGING: Final = (
+    ApiKey.LIST_OFFSETS, ApiKey.FETCH, ApiKey.OFFSET_FETCH, ApiKey.DESCRIBE_LOG_DIRS, ApiKey.CREATE_TOPICS,
+    ApiKey.PRODUCE,
+)  # fmt: skip
 
 
 def topic_name(number: int) -> str:
@@ -56,7 +59,12 @@ class BusyCluster(SimulatedCluster):
             ApiKey.LIST_GROUPS: self._list_groups,
             ApiKey.DESCRIBE_GROUPS: self._describe_groups,
             ApiKey.OFFSET_FETCH: self._offset_fetch,
+            ApiKey.CREATE_TOPICS: self._create_topics,
+            ApiKey.PRODUCE: self._produce,
         }
+
+    def records(self, topic: str) -> int:
+        return sum(log.end(self._at) for log in self._logs[topic])
 
     def fence(self, broker: int) -> None:
         self.live = tuple(each for each in self.live if each != broker)
@@ -168,6 +176,31 @@ class BusyCluster(SimulatedCluster):
         if not any(one["records"] for each in topics for one in each["partitions"]):
             self.wait_s = request.max_wait.total_seconds()
         return {"responses": topics}
+
+    def _create_topics(self, request: Any, broker: int) -> Values:
+        for topic in () if request.validate_only else request.topics:
+            self._logs[topic.name] = [WrittenLog() for _ in range(topic.num_partitions)]
+            self._ids[topic.name] = UUID(int=100 + len(self._ids))
+            self._names[self._ids[topic.name]] = topic.name
+            self._responses.clear()
+        return {
+            "topics": [{"name": each.name, "topic_id": self._ids.get(each.name)} for each in request.topics]
+        }
+
+    def _produce(self, request: Any, broker: int) -> Values:
+        def append(name: str, partition: Any) -> Values:
+            offset = self._logs[name][partition.index].append(partition.records)
+            return {"index": partition.index, "base_offset": offset}
+
+        return {
+            "responses": [
+                {
+                    "name": each.name,
+                    "partition_responses": [append(each.name, one) for one in each.partition_data],
+                }
+                for each in request.topic_data
+            ]
+        }
 
     def _producers(self, request: Any, broker: int) -> Values:
         return {

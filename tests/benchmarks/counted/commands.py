@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import gzip
 import json
 import re
 from collections.abc import Callable
@@ -116,6 +117,27 @@ def print_masked(topic: str, ktui: Process) -> Counts:
     ktui.check(
         output.count("A. Customer") == FEW and "4111-" not in output, "every record, and no card number"
     )
+    return counts
+
+
+def _after_small_topic(ktui: Process, words: str) -> Counts:
+    """Measure a topic command on `text`, after a run on a small topic has done the imports."""
+    ktui.run("topic", *words.format(topic="few").split(), *BOOTSTRAP)
+    with ktui.measure(round_trips=True) as counts:
+        ktui.run("topic", *words.format(topic="text").split(), *BOOTSTRAP)
+    return counts
+
+
+def back_up(ktui: Process) -> Counts:
+    counts = _after_small_topic(ktui, "backup {topic} {topic}.gz")
+    lines = gzip.decompress((ktui.home / "text.gz").read_bytes())
+    ktui.check(lines.count(b"A. Customer") == _size("text"), "every record in the file")
+    return counts
+
+
+def restore(ktui: Process) -> Counts:
+    counts = _after_small_topic(ktui, "restore {topic}.gz --as {topic}-restored --allow-expiry --execute")
+    ktui.check(ktui.cluster.records("text-restored") == _size("text"), "every record in the new topic")
     return counts
 
 

@@ -16,6 +16,8 @@ from tests.benchmarks.counted.inside.lockstep import EPOCH
 
 BATCH: Final = 100
 CREATED_AT: Final = EPOCH - 86_400
+_RECORD_COUNT: Final = slice(57, 61)
+"""The field's position in a batch."""
 
 
 def text_key(number: int) -> bytes:
@@ -89,6 +91,22 @@ class StoredLog:
         chosen = self.batches[first : first + max(1, max_bytes // len(self.batches[0]))]
         # The checksum does not cover the base offset.
         return b"".join((BATCH * index).to_bytes(8) + data[8:] for index, data in enumerate(chosen, first))
+
+
+@dataclass
+class WrittenLog:
+    """A partition of a new topic. It counts the records that it receives, and cannot be read."""
+
+    records: int = 0
+
+    def end(self, at: float) -> int:
+        return self.records
+
+    def append(self, data: bytes) -> int:
+        """Return the base offset of a batch."""
+        base = self.records
+        self.records += int.from_bytes(data[_RECORD_COUNT])
+        return base
 
 
 @cache

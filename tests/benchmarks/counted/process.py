@@ -55,7 +55,7 @@ class Process(ExitStack):
 
     def __init__(self, python: Path, cluster: BusyCluster, mode: Mode = "calls") -> None:
         super().__init__()
-        self._python, self._cluster, self._mode = python, cluster, mode
+        self._python, self.cluster, self._mode = python, cluster, mode
         self.home = Path(self.enter_context(TemporaryDirectory(prefix="ktui-bench-")))
         self.network = self.enter_context(closing(Network(cluster, self.home)))
         self._screen = pyte.Screen(COLUMNS, LINES)
@@ -100,7 +100,7 @@ class Process(ExitStack):
         counts |= {name: total - before.get(name, 0) for name, total in self._totals(traffic).items()}
         self.check(counts.get(self._mode) != 0, f"some {self._mode}, but none were counted")
         if round_trips and self._mode == "calls":
-            counts["round trips"] = round((self._now - began) / self._cluster.round_trip_s)
+            counts["round trips"] = round((self._now - began) / self.cluster.round_trip_s)
         if memory and self._mode == "calls":
             counts["memory"] = self._query("memory")
 

@@ -66,6 +66,7 @@ SESSIONS: Final = (
             "tail-screen": screens.follow_records,
         },
         USUAL,
+        with_instructions=3,
         is_console=True,
     ),
     Session(
@@ -99,14 +100,19 @@ SESSIONS: Final = (
         with_instructions=8,
     ),
     Session(
+        {"backup": commands.back_up, "restore": commands.restore},
+        commands.cluster_with_records,
+        with_instructions=2,
+    ),
+    Session(
         {
             "metadata-log": workload("metadata_log", 200),
+            "metrics-response": workload("metrics_response", 300),
             "metadata-log-10x": workload("metadata_log", 2_000),
             "fault-history": workload("fault_history", 15),
-            "metrics-response": workload("metrics_response", 300),
             "planner": workload("planner", 500),
             "planner-10x": workload("planner", 5_000),
         },
-        with_instructions=1,
+        with_instructions=2,
     ),
 )

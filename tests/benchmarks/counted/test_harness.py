@@ -10,7 +10,8 @@ import pytest
 from tests.benchmarks.counted import __main__ as bench
 from tests.benchmarks.counted.commands import command
 from tests.benchmarks.counted.process import ScenarioError
-from tests.benchmarks.counted.scenarios import SMALL, Session
+from tests.benchmarks.counted.scenarios import SESSIONS, SMALL, Session
+from tests.support.patience import PROCESS_PATIENCE_S
 from tests.tools.ktui_at import ROOT
 from tests.tools.release_check.checks import release_checks
 
@@ -33,6 +34,15 @@ for each in (2, 0), (1, 500_000), (1, 1):
 print(results.get(), results.get(), results.get(), round(time.monotonic() - START))
 """
 
+NESTED_POOLS = """
+from concurrent.futures import ThreadPoolExecutor
+from tests.benchmarks.counted.inside.lockstep import Lockstep
+
+Lockstep(lambda now, deadline: deadline).install()
+with ThreadPoolExecutor() as inner, ThreadPoolExecutor() as outer:
+    print(*outer.map(lambda number: inner.submit(abs, number).result(), (-1, -2)))
+"""
+
 
 def count(scenario):
     return bench.count(Session({"one": scenario}, SMALL), {"one"}, Path(sys.executable), ["calls"])["one"]
@@ -41,6 +51,11 @@ def count(scenario):
 def test_threads_take_turns_by_virtual_time_however_long_they_compute():
     output = subprocess.check_output([sys.executable, "-c", THREADS], cwd=ROOT, text=True)
     assert output.split() == ["500000", "1", "0", "7200"]
+
+
+def test_thread_of_a_pool_can_use_another_pool():
+    command = [sys.executable, "-c", NESTED_POOLS]
+    assert subprocess.check_output(command, cwd=ROOT, timeout=PROCESS_PATIENCE_S).split() == [b"1", b"2"]
 
 
 def test_counts_of_a_command_repeat():
@@ -70,6 +85,11 @@ def test_release_gate_cannot_pass_without_counting_instructions(monkeypatch, cap
     with pytest.raises(SystemExit, match="2"):
         bench.parse(arguments)
     assert "needs valgrind" in capsys.readouterr().err
+
+
+def test_instructions_are_counted_in_each_kind_of_long_running_work():
+    counted = {name for each in SESSIONS for name in list(each.scenarios)[: each.with_instructions]}
+    assert counted >= {"idle-topics", "metrics-response", "backup", "restore"}
 
 
 @pytest.mark.parametrize(("calls", "code"), [(100, 0), (110, 1), (None, 1)])

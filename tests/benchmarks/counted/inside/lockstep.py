@@ -37,7 +37,7 @@ class _Notification:
         self._wait, self._is_locked = wait, False
 
     def acquire(self, blocking=True, timeout=None):
-        if self._is_locked and not self._wait(lambda: not self._is_locked, timeout if blocking else 0):
+        if self._is_locked and not (blocking and self._wait(lambda: not self._is_locked, timeout)):
             return False
         self._is_locked = True
         return True
@@ -107,6 +107,8 @@ class Lockstep:
             first_turns[thread] = _Waiter(lambda: True, inf)
             self._waiters.append(first_turns[thread])
             self._running.add(thread)
+            # The caller keeps its turn, because thread pools start their threads while they hold a shared lock.
+            thread._started.wait = lambda: True
             start(thread)
 
         def run_in_turn(thread):
