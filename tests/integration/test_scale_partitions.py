@@ -34,6 +34,18 @@ def test_console_shows_200_000_partitions_in_less_than_250_mb():
                 assert resident_mb(terminal.pid) < 250
 
 
+def test_console_follows_a_million_partitions_in_less_than_250_mb():
+    with BigCluster(10_000, 100, session_timeout_s=60) as cluster:
+        options = ("--live-log", "--bootstrap-controller", cluster.bootstrap_controllers)
+        with Terminal(ktui("-b", cluster.bootstrap_servers, "--screen", "partitions", *options)) as terminal:
+            terminal.wait_for("1,000,000 of 1,000,000", SERVER_PATIENCE_S)
+            terminal.wait_for("live")
+            terminal.press_and_wait("end", cluster.topic_names[-1])
+            cluster.create_topic("new", 3)
+            terminal.wait_for("of 1,000,003", SERVER_PATIENCE_S)
+            assert resident_mb(terminal.pid) < 250
+
+
 def test_cluster_list_shows_twenty_clusters_in_less_than_200_mb(tmp_path):
     with BigCluster(100, 10, simulated_broker_count=3, session_timeout_s=60) as cluster:
         env = configured(tmp_path, *(profile(f"c{n}", cluster.bootstrap_servers) for n in range(20)))
