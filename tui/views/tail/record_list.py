@@ -36,6 +36,7 @@ class RecordList:
     def reset(self, *, is_search: bool) -> None:
         """Clear the list for a new topic or for a search of several topics."""
         self._formatter_class = SearchLineFormatter if is_search else TailLineFormatter
+        self._lines.empty_text = "Reading…"  # The last tail's text would be painted at once.
         self._lines.restart_with(RecordLines(EMPTY_WINDOW, self._reset_formatter()))
 
     @property

@@ -145,3 +145,12 @@ async def test_a_tail_that_has_ended_says_why_it_cannot_be_pinned_or_stopped(tai
         await ui.press(key)
         await ui.until(lambda: "has ended" in ui.text)
         assert "Open a topic" not in ui.text
+
+
+async def test_next_topic_is_not_called_empty_before_it_is_read(tails):
+    async with tail_of(tails) as ui:
+        await publish_tail(ui, tails.last, numbered(1), state=TailState.WAITING)
+        view = screen_of(ui)
+        view._list.reset(is_search=False)
+        # This frame is painted before the next tail starts.
+        assert view.lines.render_line(0).text.strip() == "Reading…"
