@@ -1,7 +1,9 @@
-"""The `ktui completion` command, and shell completion for profile names."""
+"""The `ktui completion` command, shell completion for profile names, and the quoting of names."""
 
 from __future__ import annotations
 
+import os
+import re
 from typing import Final
 
 import click
@@ -13,6 +15,13 @@ from ktui._tui.cli.printing import print_lines
 
 VARIABLE: Final = "_KTUI_COMPLETE"
 SHELLS: Final = ("bash", "zsh", "fish")
+_ITEM_TYPE: Final = "name"
+_TYPED: Final = "_KTUI_TYPED"
+"""The variable in which bash passes the word at the cursor, with its quotes."""
+_REPLACED: Final = "_KTUI_REPLACED"
+"""The variable with the end of that word which bash replaces. It starts after a colon or an open quote."""
+_SPECIAL: Final = {"": r"[^\w.,:/@%+=-]", '"': r'["$`\\!]', "'": "'"}
+"""The characters that bash would interpret, by the quote that is open."""
 _ZSH_SETUP: Final = "(( $+functions[compdef] )) || { autoload -Uz compinit && compinit -i }"
 _FUNCTION_START: Final = "_ktui_completion() {\n"
 _ZSH_SKIP_OPTION: Final = "    compset -P '--[^=]#='\n"
@@ -106,11 +115,42 @@ def completion(shell: str) -> None:
 
 def complete_profile(_context: click.Context, _option: click.Parameter, begun: str) -> list[CompletionItem]:
     """Return the profile names that start with `begun`, or an empty list if `config.toml` cannot be read."""
-    from ktui._tui.cli.completing.names import profile_items
     from ktui._tui.profiles.config import read_config
 
     try:
         profiles = read_config().profiles
     except ConfigError:
         return []
-    return profile_items([name for name in profiles if name.startswith(begun)], begun)
+    names = [name for name in profiles if name.startswith(begun)]
+    # The scripts of earlier releases complete profiles too, but only as plain items.
+    return name_items(names, begun) if _TYPED in os.environ else [CompletionItem(name) for name in names]
+
+
+def name_items(names: list[str], begun: str) -> list[CompletionItem]:
+    """Return the items for names that start with `begun`, which the shell inserts as text."""
+    if _TYPED in os.environ:
+        names = bash_replacements(
+            os.environ[_TYPED], os.environ[_REPLACED], [name[len(begun) :] for name in names]
+        )
+    return [CompletionItem(name, _ITEM_TYPE) for name in names]
+
+
+def bash_replacements(typed: str, replaced: str, endings: list[str]) -> list[str]:
+    """Return what bash must insert to continue the word with each ending. Unlike zsh and fish, it quotes nothing."""
+    if not typed.endswith(replaced):  # The cursor is inside the word.
+        return []
+    quote, is_escaping = "", False
+    for character in typed:
+        if is_escaping or (character == "\\" and quote != "'"):
+            is_escaping = not is_escaping
+        elif character in "'\"" and quote in ("", character):
+            quote = "" if quote else character
+    start = replaced[:-1] if is_escaping else replaced
+
+    def escape(match: re.Match[str]) -> str:
+        # Inside quotes, a backslash cannot escape every character.
+        return f"{quote}\\{match[0]}{quote}"
+
+    texts = (f"{start}{re.sub(_SPECIAL[quote], escape, ending)}{quote}" for ending in endings)
+    # Readline takes a leading quote for the one that is already open.
+    return [quote + text if quote and text.startswith(quote) else text for text in texts]

@@ -7,28 +7,19 @@ releases, which would insert them unquoted, ignore that type.
 from __future__ import annotations
 
 import os
-import re
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING
 
 import click
 from click.core import ParameterSource
 from click.shell_completion import CompletionItem
 
 from ktui._adapters.common.errors import ConfigError
-from ktui._tui.cli.completion import VARIABLE
+from ktui._tui.cli.completion import VARIABLE, name_items
 from ktui._tui.cli.options import pop_connection_options
 
 if TYPE_CHECKING:
     from ktui._adapters.client.connections.config import ConnectionConfig
     from ktui._tui.cli.saved_names import Kind
-
-_ITEM_TYPE: Final = "name"
-_TYPED: Final = "_KTUI_TYPED"
-"""The variable in which bash passes the word at the cursor, with its quotes."""
-_REPLACED: Final = "_KTUI_REPLACED"
-"""The variable with the end of that word which bash replaces. It starts after a colon or an open quote."""
-_SPECIAL: Final = {"": r"[^\w.,:/@%+=-]", '"': r'["$`\\!]', "'": "'"}
-"""The characters that bash would interpret, by the quote that is open."""
 
 
 def complete_names(kind: Kind, context: click.Context, begun: str) -> list[CompletionItem]:
@@ -44,20 +35,7 @@ def complete_names(kind: Kind, context: click.Context, begun: str) -> list[Compl
         for name in saved_names(target, kind)
         if name.startswith(begun) and (begun or name[0] not in unsafe)
     ]
-    return _name_items(names, begun)
-
-
-def profile_items(names: list[str], begun: str) -> list[CompletionItem]:
-    """Return the items for profile names, which the scripts of earlier releases complete too, but without quotes."""
-    return _name_items(names, begun) if _TYPED in os.environ else [CompletionItem(name) for name in names]
-
-
-def _name_items(names: list[str], begun: str) -> list[CompletionItem]:
-    if _TYPED in os.environ:
-        names = bash_replacements(
-            os.environ[_TYPED], os.environ[_REPLACED], [name[len(begun) :] for name in names]
-        )
-    return [CompletionItem(name, _ITEM_TYPE) for name in names]
+    return name_items(names, begun)
 
 
 def _named_cluster(context: click.Context) -> ConnectionConfig | None:
@@ -79,24 +57,3 @@ def _named_cluster(context: click.Context) -> ConnectionConfig | None:
             return target_from_options(given, reads_secrets=False)
     except ConfigError:
         return None
-
-
-def bash_replacements(typed: str, replaced: str, endings: list[str]) -> list[str]:
-    """Return what bash must insert to continue the word with each ending. Unlike zsh and fish, it quotes nothing."""
-    if not typed.endswith(replaced):  # The cursor is inside the word.
-        return []
-    quote, is_escaping = "", False
-    for character in typed:
-        if is_escaping or (character == "\\" and quote != "'"):
-            is_escaping = not is_escaping
-        elif character in "'\"" and quote in ("", character):
-            quote = "" if quote else character
-    start = replaced[:-1] if is_escaping else replaced
-
-    def escape(match: re.Match[str]) -> str:
-        # Inside quotes, a backslash cannot escape every character.
-        return f"{quote}\\{match[0]}{quote}"
-
-    texts = (f"{start}{re.sub(_SPECIAL[quote], escape, ending)}{quote}" for ending in endings)
-    # Readline takes a leading quote for the one that is already open.
-    return [quote + text if quote and text.startswith(quote) else text for text in texts]
