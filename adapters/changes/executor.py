@@ -51,7 +51,7 @@ from ktui._adapters.changes.topics.definition import save_definition
 from ktui._adapters.changes.user_sources import shared_user_sources
 from ktui._adapters.changes.waiting import WaitPolicy
 from ktui._adapters.client.connections.blocking.policy import Purpose, sending_as
-from ktui._adapters.client.connections.cluster_options import cluster_options
+from ktui._adapters.client.connections.cluster_options import options_for_changes
 from ktui._adapters.client.connections.config import ConnectionConfig
 from ktui._adapters.client.connections.guarded_profiles import recognize, with_safeguards
 from ktui._adapters.client.requests.change_result import ChangeResult
@@ -183,7 +183,7 @@ class ChangeExecutor:
     @contextlib.contextmanager
     def _working(self) -> Iterator[None]:
         """Mark the block's requests as essential, and have the commands that it suggests name this cluster."""
-        with sending_as(Purpose.ESSENTIAL), naming_cluster(cluster_options(self._target)):
+        with sending_as(Purpose.ESSENTIAL), naming_cluster(options_for_changes(self._target)):
             yield
 
     async def _plan(self, change: Change) -> ChangePlan:

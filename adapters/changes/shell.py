@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from pathlib import Path
 
 from ktui._adapters.changes.topic_spec import CreateTopic, format_assignment
-from ktui._adapters.client.connections.cluster_options import cluster_options
+from ktui._adapters.client.connections.cluster_options import options_for_changes
 from ktui._adapters.client.connections.config import ConnectionConfig
 from ktui._adapters.common.shell_words import Positional
 from ktui._adapters.common.suggestions import SuggestedCommand, unbroken
@@ -15,7 +15,7 @@ from ktui._adapters.common.suggestions import SuggestedCommand, unbroken
 
 def format_ktui_command(words: Sequence[str], target: ConnectionConfig) -> str:
     """Return a shell-quoted `ktui` command with these arguments and the options that connect to the same cluster."""
-    return SuggestedCommand(words).render(cluster_options(target))
+    return SuggestedCommand(words).render(options_for_changes(target))
 
 
 def format_kafka_command(words: Sequence[str], target: ConnectionConfig) -> str:

@@ -59,9 +59,10 @@ class Upgrading:
     def run_fixes(self, report: dict[str, Any], *rules: str) -> None:
         """Run the commands that the report suggests for these rules, exactly as it prints them."""
         for fix in {finding["fix"] for finding in report["findings"] if finding["id"] in rules}:
-            program, *arguments, option, servers = shlex.split(fix)
-            assert (program, option) == ("ktui", "--bootstrap-server")
-            ran = self.real.ktui_at(servers, *arguments)
+            command, connection = fix.split(" --bootstrap-server ")
+            (program, *arguments), (servers, *options) = shlex.split(command), shlex.split(connection)
+            assert program == "ktui"
+            ran = self.real.ktui_at(servers, *arguments, *options)
             assert ran.returncode == 0, ran.stderr
 
     def wait_until_in_sync(self) -> None:

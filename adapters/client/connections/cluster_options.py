@@ -22,12 +22,18 @@ def cluster_options(target: ConnectionConfig) -> list[str]:
     return args
 
 
-def options_with_zookeeper(target: ConnectionConfig) -> list[str]:
-    """Return `cluster_options` and the ZooKeeper and Connect options, which the commands for a problem may need."""
+def options_for_changes(target: ConnectionConfig) -> list[str]:
+    """Return `cluster_options` and the ZooKeeper options, without which a change may not notice an outage."""
     args = cluster_options(target)
     if target.zookeeper and not target.name and "--server-config" not in args:
         args += ["--zookeeper", target.zookeeper] if target.bootstrap_servers else []
         args += ["--zk-config", target.zk_config] if target.zk_config else []
+    return args
+
+
+def options_with_zookeeper(target: ConnectionConfig) -> list[str]:
+    """Return `options_for_changes` and the Connect option, which the commands for a problem may need."""
+    args = options_for_changes(target)
     if target.connect_is_typed:
         args += [CONNECT_OPTION, ",".join(worker.url for worker in target.connect)]
     return args

@@ -86,6 +86,20 @@ async def test_commands_of_plans_and_outcomes_name_their_cluster(name, option, v
     assert [words for prose, _, _ in parts for words in complete_commands(prose)] == []
 
 
+@pytest.mark.parametrize("servers", [(ADDRESS,), ()], ids=["with-brokers", "alone"])
+@pytest.mark.parametrize("name", EXAMPLES)
+async def test_commands_of_plans_and_outcomes_keep_the_zookeeper_options(name, servers, tmp_path):
+    EXAMPLES[name].prepare(admin := FakeAdmin())
+    target = ConnectionConfig(servers, zookeeper=f"{ADDRESS}/kafka", zk_config="zk.properties")
+    executor = executor_for(admin, target, tmp_path)
+    plan = await executor.plan(EXAMPLES[name].change)
+    outcome = await executor.apply(plan, typed=plan.confirmation.expected)
+    texts = (plan.command, plan.undo, *plan.facts, *plan.warnings, *outcome.notes, outcome.rollback_command)
+    commands = [command for text in texts for _, command, _ in split_commands(text or "") if command]
+    found = {(option_of(each, "zookeeper"), option_of(each, "zk_config")) for each in commands}
+    assert found == {(target.zookeeper, target.zk_config)}
+
+
 def test_no_message_of_a_change_tells_users_to_run_a_command_without_its_cluster():
     for path in (ROOT / "adapters/changes").rglob("*.py"):
         source = path.read_text()
