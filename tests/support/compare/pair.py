@@ -32,7 +32,7 @@ def _documents(text: str) -> list[Any]:
 
 
 class Pair:
-    """The two programs. `directory` gets the state of each, and all their output in `results.jsonl`."""
+    """The two programs. Each has its own state, and `directory` gets all their output in `results.jsonl`."""
 
     def __init__(self, release: Commit, directory: Path) -> None:
         self.directory = directory
@@ -48,7 +48,8 @@ class Pair:
         return old, new
 
     def _run(self, side: str, words: Sequence[str], env: Mapping[str, str]) -> Result:
-        env = {**os.environ, **env, "XDG_STATE_HOME": str(self.directory / side)}
+        state = Path(env.get("XDG_STATE_HOME", self.directory), side)
+        env = {**os.environ, **env, "XDG_STATE_HOME": str(state)}
         done = self._servers[side].run(words, env, b"", SERVER_PATIENCE_S)
         return Result(done.returncode, done.stdout.decode(), done.stderr.decode())
 

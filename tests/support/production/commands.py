@@ -15,6 +15,7 @@ from ktui._adapters.sandbox.cluster import Sandbox
 from ktui._adapters.sandbox.connect.sample_connectors import SINK
 from ktui._adapters.sandbox.spec import SandboxMode, SandboxSpec
 from tests.adapters.records.decoding.stub_registry import StubRegistry
+from tests.integration.authorizers import AUTHORIZERS
 from tests.integration.cluster_profiles import configured
 from tests.support.clients.dead_letters import Written, connect_headers, write
 from tests.support.clients.independent import Librdkafka
@@ -34,10 +35,6 @@ _USER: Final = "order-fulfillment-service-prod-eu-west-1"
 _TRANSACTION: Final = "fraud-detection-stream-prod-3f2b8c1e-7a44-4d0b-9c57-e1a6b0d94f28-1"
 _SCHEMA: Final = {"type": "record", "name": "Order", "fields": [{"name": "id", "type": "long"}]}
 _ACL: Final = f"--allow-principal User:{_USER} --operation Read --topic {_TOPIC}"
-_PROPERTIES: Final = DEFAULT_TIMEOUTS | {
-    "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
-    "super.users": "User:ANONYMOUS",
-}
 
 READS: Final = f"""
     status --groups 1s
@@ -133,15 +130,17 @@ def with_profile(command: list[str]) -> list[str]:
 
 
 @contextmanager
-def cluster(directory: Path, *, brokers: int, connect_workers: int = 0) -> Iterator[Sandbox]:
+def cluster(
+    directory: Path, mode: SandboxMode = SandboxMode.KRAFT, *, brokers: int, connect_workers: int = 0
+) -> Iterator[Sandbox]:
     spec = SandboxSpec(
-        SandboxMode.KRAFT,
+        mode,
         directory,
         brokers,
         1,
-        _PROPERTIES,
+        DEFAULT_TIMEOUTS | {"authorizer.class.name": AUTHORIZERS[mode], "super.users": "User:ANONYMOUS"},
         connect_workers=connect_workers,
-        is_combined=True,
+        is_combined=mode is SandboxMode.KRAFT,
     )
     with running_sandbox(spec, has_faults=True) as sandbox:
         yield sandbox
