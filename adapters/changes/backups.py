@@ -126,6 +126,7 @@ async def _take_backup(context: ApplyContext, change: DeleteTopic, options: Back
 
     with _refusing_deletion(change.name):
         topic = await _confirmed_topic(context.admin, change)
+        await _check_addresses(context.admin, topic)
         options.path.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
         result = await _back_up(context.admin, topic, options, partial(report, "Backing up"))
         if not result.is_complete or result.header.group_errors:
@@ -153,6 +154,13 @@ async def _confirmed_topic(admin: AdminClient, change: DeleteTopic) -> TopicDesc
     if change.topic_id is not None and topic.id != change.topic_id:
         raise topic_recreated_error(change.name, change.topic_id, topic)
     return topic
+
+
+async def _check_addresses(admin: AdminClient, topic: TopicDescription) -> None:
+    """Raise AdapterError if a replica's address leads to another broker, which would confirm its own metadata."""
+    replicas = sorted({broker for partition in topic.partitions for broker in partition.replicas})
+    for reason in filter(None, await gather_all(map(admin.client.wrong_address, replicas))):
+        raise AdapterError(f"{reason}. That replica may have newer records. {_OVERRIDE}")
 
 
 async def _with_final_offsets(

@@ -202,6 +202,12 @@ class KafkaClient:
         """Return a topic or its error, waiting for each live replica until its request times out."""
         return describe_all([name], *await self._confirmed_metadata([name], is_thorough=True))[name]
 
+    async def wrong_address(self, broker: int) -> str | None:
+        """Return an error message if this broker's address is proven to lead to another broker."""
+        from ktui._adapters.client.wrong_addresses import check_address
+
+        return await check_address(self._pool, broker) if isinstance(self._pool, BrokerPool) else None
+
     async def doubt_about(self, name: str) -> Doubt | None:
         """Return why the brokers do not confirm that a topic is missing, or None if they do or cannot be asked."""
         if isinstance(self._pool, BrokerPool) and topic_name_error(name) is None:

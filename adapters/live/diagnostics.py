@@ -25,6 +25,7 @@ from ktui._adapters.client.protocol.acl_operation import AclOperation
 from ktui._adapters.client.requests.api_versions import api_versions, detect_mode
 from ktui._adapters.client.requests.cluster_id import read_cluster_id
 from ktui._adapters.client.requests.describe_cluster import ClusterDescription, describe_cluster
+from ktui._adapters.client.wrong_addresses import describe_wrong_address, find_reached_broker
 from ktui._adapters.cluster.model import Mode
 from ktui._adapters.common.addresses import Address
 from ktui._adapters.common.errors import (
@@ -38,7 +39,6 @@ from ktui._adapters.common.errors import (
 )
 from ktui._adapters.polling.proxied_release import infer_broker_release
 from ktui._adapters.polling.shared_addresses import SharedAddress, find_shared_addresses
-from ktui._adapters.polling.wrong_addresses import describe_wrong_address, find_reached_broker
 from ktui._frozen import frozen
 
 BOOTSTRAP: Final = "bootstrap"

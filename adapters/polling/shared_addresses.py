@@ -13,13 +13,11 @@ from math import inf
 from typing import Final, NamedTuple
 
 from ktui._adapters.client.connections.lane import Lane
-from ktui._adapters.client.connections.link import Link
 from ktui._adapters.client.connections.pool import BrokerPool
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.client.requests.broker_configs import describe_broker_configs
+from ktui._adapters.client.wrong_addresses import leads_to
 from ktui._adapters.cluster.model import SHARED_ADDRESS
 from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.errors import AdapterError, RequestError
+from ktui._adapters.common.errors import AdapterError
 from ktui._adapters.common.formats import name_brokers
 from ktui._adapters.polling.poller import QUICK_TIMEOUT_S, Poller, PollState
 
@@ -65,17 +63,6 @@ async def _test(pool: BrokerPool, address: Address, brokers: Sequence[int]) -> S
     except AdapterError:
         reached = []
     return None if len(reached) == len(brokers) else SharedAddress(address, brokers, reached)
-
-
-async def leads_to(link: Link, broker: int) -> bool:
-    """Return whether a request for this broker reaches it. Raises AdapterError if the response does not say."""
-    try:
-        await describe_broker_configs(link, broker, keys=("broker.id",))
-    except RequestError as error:
-        if error.code != ErrorCode.INVALID_REQUEST:
-            raise
-        return False
-    return True
 
 
 class SharedAddressPoller(Poller):

@@ -6,37 +6,20 @@ The metadata looks healthy, and only requests for that broker's partitions fail.
 from __future__ import annotations
 
 import time
-from collections.abc import Iterable
 from math import inf
 from typing import Final
 
-from ktui._adapters.client.connections.lane import Lane
-from ktui._adapters.client.connections.pool import BrokerPool
+from ktui._adapters.client.wrong_addresses import describe_wrong_address, find_reached_broker
 from ktui._adapters.cluster.model import WRONG_ADDRESS, broker_location
 from ktui._adapters.common.addresses import Address
 from ktui._adapters.common.errors import AdapterError
-from ktui._adapters.polling.poller import QUICK_TIMEOUT_S, Poller, PollState
-from ktui._adapters.polling.shared_addresses import leads_to
+from ktui._adapters.polling.poller import Poller, PollState
 
-WRONG_ADDRESS_ADVICE: Final = "check the port forwards, the proxy's routes and the profile's addresses"
 RECHECK_S: Final = 60.0
 """The time between two tests of an address. A broker logs each request that was meant for another."""
 _PERIOD_S: Final = 1.0
 _PERSISTENT_S: Final = 3.0
 """The time for which a leader must deny that it leads. After an election, the metadata catches up sooner."""
-
-
-async def find_reached_broker(pool: BrokerPool, broker: int, address: Address, among: Iterable[int]) -> int:
-    """Return the broker that this broker's address leads to. Raises AdapterError if the responses do not say."""
-    link = pool.link(address, Lane.BULK, timeout_s=QUICK_TIMEOUT_S)
-    for candidate in dict.fromkeys((broker, *sorted(among))):
-        if await leads_to(link, candidate):
-            return candidate
-    raise AdapterError(f"{address} describes the configs of no broker")
-
-
-def describe_wrong_address(broker: int, reached: int) -> str:
-    return f"broker {broker}'s address leads to broker {reached}"
 
 
 class WrongAddressPoller(Poller):

@@ -13,6 +13,7 @@ from confluent_kafka import OFFSET_BEGINNING, Consumer, KafkaError, TopicPartiti
 from confluent_kafka.admin import AdminClient, NewPartitions, NewTopic
 
 from tests.support.clients.independent import becomes_true, retry_on_controller, wait_until
+from tests.support.network.proxies import RELAY
 from tests.support.partitions.faults import Cut, Faults, broker_name
 from tests.support.partitions.lab import MODES, Lab, running_lab
 from tests.support.partitions.observer import values_in
@@ -151,6 +152,22 @@ def test_deletion_with_a_backup_saves_every_record_or_keeps_the_topic(
         assert deletion.code != 0, deletion
     else:
         assert backed_up(deletion) >= scenario.written(topic), deletion
+
+
+def test_deletion_with_a_backup_is_refused_if_every_address_leads_to_the_stale_broker(
+    scenario: Scenario,
+) -> None:
+    topic = scenario.topic()
+    scenario.cut_off()
+    scenario.write(topic, 20)
+    host, port = scenario.lab.address(scenario.stale).split(":")
+    via = f"sh -c 'exec {RELAY.format(host=host, port=port)}' {{host}} {{port}}"
+
+    deletion = scenario.run("topic", "delete", topic, "--backup", "saved", "--confirm", topic, "--via", via)
+
+    assert topic in scenario.heal(), deletion
+    assert deletion.code == 3, deletion
+    assert f"leads to broker {scenario.stale}" in deletion.stderr
 
 
 def test_topic_created_after_the_cut_is_not_taken_for_absent(scenario: Scenario) -> None:

@@ -8,13 +8,8 @@ from math import inf
 from typing import Final
 
 from ktui._adapters.client.connections.pool import BrokerPool
-from ktui._adapters.common.errors import AdapterError
-from ktui._adapters.polling.wrong_addresses import (
-    RECHECK_S,
-    WRONG_ADDRESS_ADVICE,
-    describe_wrong_address,
-    find_reached_broker,
-)
+from ktui._adapters.client.wrong_addresses import check_address
+from ktui._adapters.polling.wrong_addresses import RECHECK_S
 from ktui._adapters.records.reading.partition_cursor import PartitionCursor
 
 _MIN_DENIALS: Final = 4
@@ -35,18 +30,7 @@ class DenyingLeaders:
                 continue
             if time.monotonic() - self._tested_at.get(cursor.leader, -inf) >= RECHECK_S:
                 self._tested_at[cursor.leader] = time.monotonic()
-                self._reasons[cursor.leader] = await _test(pool, cursor.leader)
+                self._reasons[cursor.leader] = await check_address(pool, cursor.leader)
             cursor.denial_reason = self._reasons.get(cursor.leader)
             if cursor.denials and cursor.denial_reason is not None:
                 cursor.trouble = cursor.denial_reason
-
-
-async def _test(pool: BrokerPool, leader: int) -> str | None:
-    """Return what is wrong with a leader's address, or None if it is right or the test is inconclusive."""
-    if (address := pool.address_of(leader)) is None:
-        return None
-    try:
-        reached = await find_reached_broker(pool, leader, address, pool.known())
-    except AdapterError:
-        return None
-    return None if reached == leader else f"{describe_wrong_address(leader, reached)}; {WRONG_ADDRESS_ADVICE}"

@@ -16,6 +16,8 @@ from ktui._adapters.changes.kafka_admin import BrokerAdmin
 from ktui._adapters.changes.outdated_plans import as_reviewed
 from ktui._adapters.changes.plan import ChangeOutcome
 from ktui._adapters.changes.topic_spec import DeleteTopic
+from ktui._adapters.client import wrong_addresses
+from ktui._adapters.client.protocol.error_codes import ErrorCode
 from ktui._adapters.common.errors import GuardError, RequestError
 from tests.adapters.changes.destructive.scenario import BACKUPS, Scenario, after_backup
 from tests.adapters.changes.in_memory_cluster import with_orders
@@ -104,6 +106,24 @@ def test_topic_is_kept_if_any_one_of_many_replicas_cannot_confirm_it(tmp_path, m
 
     with pytest.raises(GuardError, match="may have newer records"):
         run_virtual(delete(), monkeypatch)
+
+
+@pytest.mark.parametrize(
+    ("code", "is_kept"), [(ErrorCode.INVALID_REQUEST, True), (ErrorCode.CLUSTER_AUTHORIZATION_FAILED, False)]
+)
+def test_topic_is_kept_only_if_a_replica_address_is_proven_wrong(
+    tmp_path, monkeypatch, code, is_kept
+) -> None:
+    async def describe_only_broker_1(link, broker, keys) -> None:
+        if broker != 1:
+            raise RequestError(code, code.name)
+
+    monkeypatch.setattr(wrong_addresses, "describe_broker_configs", describe_only_broker_1)
+    monkeypatch.chdir(tmp_path)
+    scenario = Scenario({})
+    _, message = run_virtual(scenario.run(DeleteTopic("orders", backup_directory=tmp_path)), monkeypatch)
+    assert ("orders" in scenario.cluster.topics) is is_kept
+    assert ("broker 2's address leads to broker 1" in message) is is_kept
 
 
 class SlowWitnesses(WiredCluster):

@@ -17,6 +17,7 @@ from ktui import __version__
 from ktui._adapters.acls.model import ResourceKind
 from ktui._adapters.authentication.certificate_validity import CertificateValidity
 from ktui._adapters.client.connections.config import ConnectionConfig
+from ktui._adapters.client.wrong_addresses import WRONG_ADDRESS_ADVICE
 from ktui._adapters.cluster.model import Mode
 from ktui._adapters.common.errors import AdapterError, ConnectStep
 from ktui._adapters.common.formats import counted
@@ -27,7 +28,6 @@ from ktui._adapters.live.diagnostics import (
     ConnectionCheck,
     DiagnosticResult,
 )
-from ktui._adapters.polling.wrong_addresses import WRONG_ADDRESS_ADVICE
 from ktui._tui.actions.permissions import MONITORING_PERMISSIONS, READ_ACCESS
 from ktui._tui.cli.cluster.doctor_profile import needs_mapping
 from ktui._tui.cli.colour import colourise

@@ -1,0 +1,52 @@
+"""Tests which broker an address leads to. No response names its sender, but a broker describes only its own configs."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from typing import Final
+
+from ktui._adapters.client.connections.lane import Lane
+from ktui._adapters.client.connections.link import Link
+from ktui._adapters.client.connections.pool import BrokerPool
+from ktui._adapters.client.protocol.error_codes import ErrorCode
+from ktui._adapters.client.requests.broker_configs import describe_broker_configs
+from ktui._adapters.common.addresses import Address
+from ktui._adapters.common.errors import AdapterError, RequestError
+
+WRONG_ADDRESS_ADVICE: Final = "check the port forwards, the proxy's routes and the profile's addresses"
+_TIMEOUT_S: Final = 2.0
+
+
+async def leads_to(link: Link, broker: int) -> bool:
+    """Return whether a request for this broker reaches it. Raises AdapterError if the response does not say."""
+    try:
+        await describe_broker_configs(link, broker, keys=("broker.id",))
+    except RequestError as error:
+        if error.code != ErrorCode.INVALID_REQUEST:
+            raise
+        return False
+    return True
+
+
+async def find_reached_broker(pool: BrokerPool, broker: int, address: Address, among: Iterable[int]) -> int:
+    """Return the broker that this broker's address leads to. Raises AdapterError if the responses do not say."""
+    link = pool.link(address, Lane.BULK, timeout_s=_TIMEOUT_S)
+    for candidate in dict.fromkeys((broker, *sorted(among))):
+        if await leads_to(link, candidate):
+            return candidate
+    raise AdapterError(f"{address} describes the configs of no broker")
+
+
+def describe_wrong_address(broker: int, reached: int) -> str:
+    return f"broker {broker}'s address leads to broker {reached}"
+
+
+async def check_address(pool: BrokerPool, broker: int) -> str | None:
+    """Return what is wrong with a broker's address, or None if it is right or the test is inconclusive."""
+    if (address := pool.address_of(broker)) is None:
+        return None
+    try:
+        reached = await find_reached_broker(pool, broker, address, pool.known())
+    except AdapterError:
+        return None
+    return None if reached == broker else f"{describe_wrong_address(broker, reached)}; {WRONG_ADDRESS_ADVICE}"
