@@ -14,7 +14,7 @@ if TYPE_CHECKING:
     from importlib.machinery import ModuleSpec
 
 __all__ = ["OldNames", "old_names_of"]
-__version__ = "0.6.0"
+__version__ = "0.7.0"
 
 
 class OldNames:
