@@ -102,8 +102,11 @@ def plan_backup(
 
 async def back_up_first(context: ApplyContext, changes: Sequence[DeleteTopic]) -> tuple[str, ...]:
     """Take the planned backups and return notes about them. Raises GuardError unless all topics may be deleted."""
+    checked: set[int] = set()
     backups = [
-        (one, await _take_backup(context, one, one.backup)) for one in changes if one.backup is not None
+        (one, await _take_backup(context, one, one.backup, checked))
+        for one in changes
+        if one.backup is not None
     ]
     # The check for new records comes last, because a missed record is worse than a missed commit.
     final = await gather_all(_with_final_offsets(context, change, backup) for change, backup in backups)
@@ -120,13 +123,15 @@ async def back_up_first(context: ApplyContext, changes: Sequence[DeleteTopic]) -
     )
 
 
-async def _take_backup(context: ApplyContext, change: DeleteTopic, options: BackupOptions) -> BackupResult:
+async def _take_backup(
+    context: ApplyContext, change: DeleteTopic, options: BackupOptions, checked: set[int]
+) -> BackupResult:
     def report(step: str, done: int, total: int) -> None:
         context.report(ChangeProgress(ChangeStage.CHECKING, f"{step} {change.name}: {done / total:.0%}"))
 
     with _refusing_deletion(change.name):
         topic = await _confirmed_topic(context.admin, change)
-        await _check_addresses(context.admin, topic)
+        await _check_addresses(context.admin, topic, checked)
         options.path.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
         result = await _back_up(context.admin, topic, options, partial(report, "Backing up"))
         if not result.is_complete or result.header.group_errors:
@@ -156,10 +161,14 @@ async def _confirmed_topic(admin: AdminClient, change: DeleteTopic) -> TopicDesc
     return topic
 
 
-async def _check_addresses(admin: AdminClient, topic: TopicDescription) -> None:
-    """Raise AdapterError if a replica's address leads to another broker, which would confirm its own metadata."""
-    replicas = sorted({broker for partition in topic.partitions for broker in partition.replicas})
-    for reason in filter(None, await gather_all(map(admin.client.wrong_address, replicas))):
+async def _check_addresses(admin: AdminClient, topic: TopicDescription, checked: set[int]) -> None:
+    """Raise AdapterError if a replica's address leads to another broker, which would confirm its own metadata.
+
+    Brokers in `checked` are skipped, and the others are added to it.
+    """
+    replicas = {broker for partition in topic.partitions for broker in partition.replicas} - checked
+    checked.update(replicas)
+    for reason in filter(None, await gather_all(map(admin.client.wrong_address, sorted(replicas)))):
         raise AdapterError(f"{reason}. That replica may have newer records. {_OVERRIDE}")
 
 

@@ -203,10 +203,11 @@ class KafkaClient:
         return describe_all([name], *await self._confirmed_metadata([name], is_thorough=True))[name]
 
     async def wrong_address(self, broker: int) -> str | None:
-        """Return an error message if this broker's address is proven to lead to another broker."""
+        """Return a message if a broker's address leads to another broker. Raises AdapterError without a response."""
         from ktui._adapters.client.wrong_addresses import check_address
 
-        return await check_address(self._pool, broker) if isinstance(self._pool, BrokerPool) else None
+        pool = self._pool
+        return await check_address(pool, broker, self._timeout_s) if isinstance(pool, BrokerPool) else None
 
     async def doubt_about(self, name: str) -> Doubt | None:
         """Return why the brokers do not confirm that a topic is missing, or None if they do or cannot be asked."""

@@ -11,10 +11,10 @@ from ktui._adapters.client.connections.pool import BrokerPool
 from ktui._adapters.client.protocol.error_codes import ErrorCode
 from ktui._adapters.client.requests.broker_configs import describe_broker_configs
 from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.errors import AdapterError, RequestError
+from ktui._adapters.common.errors import AdapterError, ConnectError, NoResponseError, RequestError
 
 WRONG_ADDRESS_ADVICE: Final = "check the port forwards, the proxy's routes and the profile's addresses"
-_TIMEOUT_S: Final = 2.0
+_QUICK_TIMEOUT_S: Final = 2.0
 
 
 async def leads_to(link: Link, broker: int) -> bool:
@@ -28,9 +28,11 @@ async def leads_to(link: Link, broker: int) -> bool:
     return True
 
 
-async def find_reached_broker(pool: BrokerPool, broker: int, address: Address, among: Iterable[int]) -> int:
+async def find_reached_broker(
+    pool: BrokerPool, broker: int, address: Address, among: Iterable[int], timeout_s: float = _QUICK_TIMEOUT_S
+) -> int:
     """Return the broker that this broker's address leads to. Raises AdapterError if the responses do not say."""
-    link = pool.link(address, Lane.BULK, timeout_s=_TIMEOUT_S)
+    link = pool.link(address, Lane.BULK, timeout_s=timeout_s)
     for candidate in dict.fromkeys((broker, *sorted(among))):
         if await leads_to(link, candidate):
             return candidate
@@ -41,12 +43,17 @@ def describe_wrong_address(broker: int, reached: int) -> str:
     return f"broker {broker}'s address leads to broker {reached}"
 
 
-async def check_address(pool: BrokerPool, broker: int) -> str | None:
-    """Return what is wrong with a broker's address, or None if it is right or the test is inconclusive."""
-    if (address := pool.address_of(broker)) is None:
+async def check_address(pool: BrokerPool, broker: int, timeout_s: float = _QUICK_TIMEOUT_S) -> str | None:
+    """Return what is wrong with a broker's address, or None if it is right or the responses do not say.
+
+    Raises ConnectError or NoResponseError. A stopped broker is skipped, because its address may have been reused.
+    """
+    if (address := pool.known().get(broker)) is None:
         return None
     try:
-        reached = await find_reached_broker(pool, broker, address, pool.known())
+        reached = await find_reached_broker(pool, broker, address, pool.known(), timeout_s)
+    except (ConnectError, NoResponseError):
+        raise
     except AdapterError:
         return None
     return None if reached == broker else f"{describe_wrong_address(broker, reached)}; {WRONG_ADDRESS_ADVICE}"

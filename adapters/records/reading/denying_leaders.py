@@ -4,11 +4,13 @@ from __future__ import annotations
 
 import time
 from collections.abc import Collection
+from contextlib import suppress
 from math import inf
 from typing import Final
 
 from ktui._adapters.client.connections.pool import BrokerPool
 from ktui._adapters.client.wrong_addresses import check_address
+from ktui._adapters.common.errors import AdapterError
 from ktui._adapters.polling.wrong_addresses import RECHECK_S
 from ktui._adapters.records.reading.partition_cursor import PartitionCursor
 
@@ -30,7 +32,9 @@ class DenyingLeaders:
                 continue
             if time.monotonic() - self._tested_at.get(cursor.leader, -inf) >= RECHECK_S:
                 self._tested_at[cursor.leader] = time.monotonic()
-                self._reasons[cursor.leader] = await check_address(pool, cursor.leader)
+                self._reasons[cursor.leader] = None
+                with suppress(AdapterError):
+                    self._reasons[cursor.leader] = await check_address(pool, cursor.leader)
             cursor.denial_reason = self._reasons.get(cursor.leader)
             if cursor.denials and cursor.denial_reason is not None:
                 cursor.trouble = cursor.denial_reason

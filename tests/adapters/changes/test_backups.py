@@ -13,12 +13,13 @@ from ktui._adapters.changes.backups import back_up_by_name
 from ktui._adapters.changes.executor import ChangeExecutor
 from ktui._adapters.changes.guard import GuardName
 from ktui._adapters.changes.kafka_admin import BrokerAdmin
+from ktui._adapters.changes.operations.delete_topics import DeleteTopics
 from ktui._adapters.changes.outdated_plans import as_reviewed
 from ktui._adapters.changes.plan import ChangeOutcome
 from ktui._adapters.changes.topic_spec import DeleteTopic
-from ktui._adapters.client import wrong_addresses
+from ktui._adapters.client.connections.codec import ApiKey
 from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.common.errors import GuardError, RequestError
+from ktui._adapters.common.errors import ConnectionLostError, GuardError, RequestError
 from tests.adapters.changes.destructive.scenario import BACKUPS, Scenario, after_backup
 from tests.adapters.changes.in_memory_cluster import with_orders
 from tests.support.clusters.wired_cluster import WiredCluster
@@ -108,22 +109,97 @@ def test_topic_is_kept_if_any_one_of_many_replicas_cannot_confirm_it(tmp_path, m
         run_virtual(delete(), monkeypatch)
 
 
-@pytest.mark.parametrize(
-    ("code", "is_kept"), [(ErrorCode.INVALID_REQUEST, True), (ErrorCode.CLUSTER_AUTHORIZATION_FAILED, False)]
-)
-def test_topic_is_kept_only_if_a_replica_address_is_proven_wrong(
-    tmp_path, monkeypatch, code, is_kept
-) -> None:
-    async def describe_only_broker_1(link, broker, keys) -> None:
-        if broker != 1:
-            raise RequestError(code, code.name)
+class Forwarded(WiredCluster):
+    """Addresses can lead to other brokers, and each broker describes only its own configs."""
 
-    monkeypatch.setattr(wrong_addresses, "describe_broker_configs", describe_only_broker_1)
-    monkeypatch.chdir(tmp_path)
-    scenario = Scenario({})
-    _, message = run_virtual(scenario.run(DeleteTopic("orders", backup_directory=tmp_path)), monkeypatch)
-    assert ("orders" in scenario.cluster.topics) is is_kept
-    assert ("broker 2's address leads to broker 1" in message) is is_kept
+    def __init__(self) -> None:
+        super().__init__()
+        self.routes: dict[int, int] = {}
+        self.ports: dict[int, int] = {}
+        self.probes = 0
+        self.probe_fault: str | None = None
+
+    async def _reply(self, broker, frame):
+        return await super()._reply(self.routes.get(broker, broker), frame)
+
+    def _metadata(self, request):
+        values = super()._metadata(request)
+        moved = [
+            {**each, "port": self.ports.get(each["node_id"], each["port"])} for each in values["brokers"]
+        ]
+        return {**values, "brokers": moved}
+
+    async def respond(self, broker, api, request, timeout_s):
+        if api != ApiKey.DESCRIBE_CONFIGS or request.resources[0].configuration_keys != ("broker.id",):
+            return await super().respond(broker, api, request, timeout_s)
+        self.probes += 1
+        if self.probe_fault == "dropped":
+            raise ConnectionLostError("dropped")
+        await asyncio.sleep(4 if self.probe_fault == "slow" else 0)
+        name = request.resources[0].resource_name
+        code = 0 if name == str(broker) else ErrorCode.INVALID_REQUEST
+        code = ErrorCode.CLUSTER_AUTHORIZATION_FAILED if self.probe_fault == "denied" else code
+        return {"results": [{"error_code": code, "resource_type": 4, "resource_name": name, "configs": []}]}
+
+    async def delete(self, directory, *names: str) -> str:
+        """Delete topics with a backup, and return the refusal, if any."""
+        executor = ChangeExecutor(BrokerAdmin(self.pool), self.target)
+        each = tuple(DeleteTopic(name, backup_directory=directory) for name in names)
+        plan = await executor.plan(each[0] if len(each) == 1 else DeleteTopics(each))
+        try:
+            await executor.apply(plan, typed=plan.confirmation.expected)
+        except GuardError as error:
+            return str(error)
+        return ""
+
+
+@pytest.mark.parametrize(
+    ("probe_fault", "reason"),
+    [
+        (None, "broker 2's address leads to broker 1"),
+        ("slow", "leads to broker 1"),
+        ("dropped", "backup failed"),
+    ],
+)
+def test_topic_is_kept_if_every_address_leads_to_one_stale_broker(tmp_path, monkeypatch, probe_fault, reason):
+    async def delete() -> None:
+        async with Forwarded().connected() as cluster:
+            (log,) = cluster.create("orders", 1)
+            cluster.cut_off(1)
+            log.append([(b"key", b"only the new leader has this")])
+            cluster.routes, cluster.probe_fault = {2: 1, 3: 1}, probe_fault
+            assert reason in await cluster.delete(tmp_path, "orders")
+            assert "orders" in cluster.topics
+
+    run_virtual(delete(), monkeypatch)
+
+
+@pytest.mark.parametrize("probe_fault", [None, "slow", "denied"])
+def test_correct_addresses_are_checked_once_and_allow_the_deletion(
+    tmp_path, monkeypatch, probe_fault
+) -> None:
+    async def delete() -> None:
+        async with Forwarded().connected() as cluster:
+            cluster.create("orders")
+            cluster.create("payments")
+            cluster.probe_fault = probe_fault
+            assert await cluster.delete(tmp_path, "orders", "payments") == ""
+            assert ({"orders", "payments"} & set(cluster.topics), cluster.probes) == (set(), 3)
+
+    run_virtual(delete(), monkeypatch)
+
+
+def test_reused_address_of_a_dead_replica_allows_the_deletion(tmp_path, monkeypatch) -> None:
+    async def delete() -> None:
+        async with Forwarded().connected() as cluster:
+            cluster.create("orders", 1)
+            await cluster.client.describe_on_all_brokers("orders")
+            cluster.fence(3)
+            cluster.ports, cluster.routes = {2: 3}, {3: 2}
+            assert await cluster.delete(tmp_path, "orders") == ""
+            assert "orders" not in cluster.topics
+
+    run_virtual(delete(), monkeypatch)
 
 
 class SlowWitnesses(WiredCluster):
