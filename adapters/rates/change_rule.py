@@ -8,7 +8,7 @@ explains, and for much longer than it usually strays that far. A silence is judg
 from __future__ import annotations
 
 from collections.abc import Sequence
-from itertools import groupby
+from itertools import groupby, pairwise
 from statistics import median
 from typing import Final, Literal, NamedTuple
 
@@ -84,7 +84,8 @@ def find_change(
     """
     if known and known.kind == "stop" and _is_still_silent(periods, known.at):
         return known
-    frames = in_frames(periods)
+    whole = in_frames(periods)
+    frames = _since_first_traffic(whole)
     # After a drop, single records are the trickle that is left.
     silence = _unusual_silence(frames if known and known.kind == "drop" else _without_stray_records(frames))
     if silence and silence.kind == "stop":
@@ -95,10 +96,34 @@ def find_change(
         cells = _cells(frames, cell_s)
         change = _change_of_level(cells, cell_s)
         if not (change or known or silence):  # Anything else that happened to a new topic is more recent.
-            change = _first_traffic(cells, cell_s)
+            change = _first_traffic(cells if frames is whole else _cells(whole, cell_s), cell_s)
         if change and change.holds_at(current):
-            return known if known and known.kind == change.kind else change
+            if known and known.kind == change.kind:
+                return _further_change(cells, cell_s, known) or known
+            return change
     return known if known and known.kind != "pause" else silence or known
+
+
+def _since_first_traffic(frames: list[Period]) -> list[Period]:
+    """Return the frames without the idle time before a topic started, which is neither its level nor a usual pause.
+
+    That time is kept if the traffic is too young to have a level, or has had a similar pause since, like a job's.
+    """
+    if not frames or frames[0].rate:
+        return frames
+    busy = runs_of([frame.rate > 0 for frame in frames])
+    if not busy or frames[busy[-1][-1]].end - frames[busy[0].start].start < _MIN_EARLIER_S:
+        return frames
+    pauses = (total_seconds(frames[one.stop : other.start]) for one, other in pairwise(busy))
+    if _PATIENCE * max(pauses, default=0.0) > total_seconds(frames[: busy[0].start]):
+        return frames
+    return frames[busy[0].start :]
+
+
+def _further_change(cells: Sequence[Period], cell_s: float, known: TrafficChange) -> TrafficChange | None:
+    """Return a second drop or surge from the level that a known one has kept for a while."""
+    later = _change_of_level([cell for cell in cells if cell.start >= known.at], cell_s)
+    return later if later and later.kind == known.kind and later.at - known.at >= BLOCK_S else None
 
 
 def _is_still_silent(periods: Sequence[Period], since: float) -> bool:

@@ -66,6 +66,12 @@ def step(name: str, before: float, after: float, mark: str | None, arrive=at_ran
     return Shape(name, truth, arrive(truth), follows=0, looks=[(look, 0, JUDGED)], mark=mark, **more)
 
 
+def young(name: str, lasted_s: float, before: float, after: float, mark: str, arrive=at_random) -> Shape:
+    """Return a topic that was idle, and whose rate changes soon after a deployment has started it."""
+    truth = steps(0, (-lasted_s, before), (0, after))
+    return Shape(name, truth, arrive(truth), follows=0, looks=[], mark=mark, tolerated=["new"])
+
+
 def flushed_every(every_s: float, lasting_s: float = 0.05) -> Callable[[Rate], Traffic]:
     return lambda rate: flushes(rate, every_s, lasting_s)
 
@@ -153,6 +159,21 @@ SHAPES: Final = [
         mark="drop",
         tolerated=["new"],
     ),
+    young("100 s of 50, then a stop", 100, 50, 0, "stop"),
+    young("3 min of 0.5, then a stop", 180, 0.5, 0, "stop", regular),
+    young("100 s of 200, then 40", 100, 200, 40, "drop"),
+    young("3 min of 400, then 160", 180, 400, 160, "drop"),
+    young("3 min of 5, then 15", 180, 5, 15, "surge"),
+    Shape(
+        "400 to 160, later to 40",
+        steps(400, (-600, 160), (0, 40)),
+        follows=0,
+        looks=[],
+        mark="drop",
+        tolerated=["drop"],
+    ),
+    Shape("cron, 100 s in 300", cron(200, 0, 100, 300), looks=[]),
+    Shape("cron, 240 s in 480", cron(200, 0, 240, 480), looks=[]),
     Shape("5 s spike", steps(20, (0, 400), (5, 20)), follows=5, looks=[("peak", 0, 5)]),
     Shape(
         "spike, then 20 to 2",
