@@ -48,9 +48,7 @@ def sized_cells(
     """Yield a row's gutter, its cells and the padding that fills `width`."""
     yield _SELECTED if is_selected else _UNSELECTED
     yield (_gutter_symbol(row),), GUTTER - 1, Align.LEFT, 0
-    room, noted = width - GUTTER, None
-    if columns and columns[0].spec.holds_names and columns[0].width >= READABLE_WIDTH:
-        noted = next((cell for cell in row.cells if type(cell) is NotedCell), None)
+    room, noted = width - GUTTER, _note_beside_name(row, columns)
     for column in columns:
         spec, size, gap = column.spec, column.width, column.gap
         if size + gap > room:
@@ -69,6 +67,15 @@ def sized_cells(
         yield runs, size, spec.align, gap
         room -= size + gap
     yield (), room, Align.LEFT, 0
+
+
+def _note_beside_name(row: Row, columns: Sequence[PlacedColumn]) -> NotedCell | None:
+    """Return the cell whose note moves beside the name, if that stays recognizable or whole."""
+    if not (columns and columns[0].spec.holds_names and NotedCell in map(type, row.cells)):
+        return None
+    names, noted = columns[0], next(cell for cell in row.cells if type(cell) is NotedCell)
+    needed = sum(text_width(run.text) for run in (*as_line(row.cells[names.index]), noted.note))
+    return noted if names.width >= min(READABLE_WIDTH, needed) else None
 
 
 def fitted_runs(cell: SizedCell) -> Line:

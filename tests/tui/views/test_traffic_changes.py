@@ -81,6 +81,16 @@ async def test_mark_beside_long_names_keeps_the_whole_sparkline_and_the_size() -
         assert first.index("▅") == second.index("▅")
 
 
+async def test_mark_moves_beside_a_short_name_that_a_filter_leaves() -> None:
+    names = ["r-drop", "r-flat", *(f"prod.fleet-{n}.logistics.vehicle-positions.v2" for n in range(9))]
+    *_, rates = watch(dict.fromkeys(names, [20] * 120), NOW - 120)
+    async with console(kraft([topic(name, 1) for name in names]), size=(80, 24)) as ui:
+        await ui.move(rates.with_changes({"r-drop": TrafficChange("drop", NOW - 130, 60, 20)}), 0)
+        await ui.press("3", "/", *"~^r-", "enter")
+        await ui.until(lambda: "prod.fleet" not in ui.text and re.search("r-drop.* drop\\w* 2m", ui.text))
+        assert ui.line_with("r-drop").count("▅") == ui.line_with("r-flat").count("▅") >= 8
+
+
 @pytest.mark.parametrize(("width", "word"), [(SHORT_MARK_WIDTH, "started"), (TINY_MARK_WIDTH, "start")])
 def test_marks_of_one_width_use_one_word(width: int, word: str) -> None:
     starts = (TrafficChange("new", NOW - ago_s, 0, 9, gap) for ago_s in (240, 660) for gap in (False, True))
