@@ -210,7 +210,9 @@ def _level_before(frames: Sequence[Period]) -> float:
     """Return the rate of the last five minutes. A mean counts batches, and a median ignores a spike."""
     latest = [frame for frame in frames if frame.end > frames[-1].end - BLOCK_S]
     if len(runs_of([frame.rate == 0 for frame in latest])) > 1:
-        return merged(latest).rate
+        *rest, busiest = sorted(latest, key=lambda frame: frame.rate)
+        is_lone_burst = total_records([busiest]) > _PATIENCE * total_records(rest)
+        return total_records(rest if is_lone_burst else latest) / total_seconds(latest)
     return median(frame.rate for frame in latest if frame.rate)
 
 
