@@ -24,6 +24,7 @@ from ktui._adapters.groups.causes.finding import (
     StuckRecordEvidence,
     ThroughputEvidence,
 )
+from ktui._adapters.groups.causes.last_commit import LastCommit
 from ktui._adapters.transactions.verdict import TransactionStatus, TransactionVerdict
 from ktui._tui.views.causes.explanations import (
     TITLES,
@@ -106,6 +107,18 @@ def test_lag_explanation_suggests_aborting_a_transaction_only_if_it_is_hanging(
     is_hanging = status is TransactionStatus.HANGING
     assert ("ktui transaction abort" in text, "Do not abort" in text) == (is_hanging, not is_hanging)
     assert ("ktui transaction fence" in text) == (status is TransactionStatus.LIVE)
+
+
+@pytest.mark.parametrize(("transaction", "last_word"), [(LIVE, "billing-tx"), (HANGING, "12")])
+def test_explanation_of_an_open_transaction_ends_with_its_command(transaction, last_word) -> None:
+    evidence, last_commit = (
+        OpenTransactionEvidence(transaction, 4),
+        LastCommit(("orders", 2), NOW - 30, True, 0),
+    )
+    finding = Finding(LagCause.OPEN_TRANSACTION, evidence, "orders", 2, 12, last_commit=last_commit)
+    text = explain_finding(finding, NOW)
+    assert "last moved 30s ago" in text
+    assert text.split()[-1] == last_word
 
 
 def test_control_characters_in_lag_explanations_are_escaped() -> None:

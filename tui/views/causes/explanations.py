@@ -84,7 +84,10 @@ def format_finding_position(finding: Finding) -> str:
 
 def explain_finding(finding: Finding, now: float) -> str:
     """Return sentences that describe a finding's evidence and how to resolve it."""
-    return _explain_evidence(finding, now) + _describe_last_commit(finding, now)
+    evidence, last_commit = _explain_evidence(finding, now), _describe_last_commit(finding, now)
+    if isinstance(finding.evidence, OpenTransactionEvidence):  # Nothing may follow its command.
+        return f"{last_commit} {evidence}".lstrip()
+    return evidence + last_commit
 
 
 def _describe_last_commit(finding: Finding, now: float) -> str:
