@@ -168,7 +168,11 @@ async def _check_addresses(admin: AdminClient, topic: TopicDescription, checked:
     """
     replicas = {broker for partition in topic.partitions for broker in partition.replicas} - checked
     checked.update(replicas)
-    for reason in filter(None, await gather_all(map(admin.client.wrong_address, sorted(replicas)))):
+    try:
+        reasons = await gather_all(map(admin.client.wrong_address, sorted(replicas)))
+    except AdapterError as error:
+        raise AdapterError(f"cannot check a replica's address: {error}. Try again. {_OVERRIDE}") from error
+    for reason in filter(None, reasons):
         raise AdapterError(f"{reason}. That replica may have newer records. {_OVERRIDE}")
 
 

@@ -158,7 +158,7 @@ class Forwarded(WiredCluster):
     [
         (None, "broker 2's address leads to broker 1"),
         ("slow", "leads to broker 1"),
-        ("dropped", "backup failed"),
+        ("dropped", "cannot check a replica's address"),
     ],
 )
 def test_topic_is_kept_if_every_address_leads_to_one_stale_broker(tmp_path, monkeypatch, probe_fault, reason):
