@@ -123,7 +123,11 @@ def _since_first_traffic(frames: list[Period]) -> list[Period]:
 def _further_change(cells: Sequence[Period], cell_s: float, known: TrafficChange) -> TrafficChange | None:
     """Return a second drop or surge from the level that a known one has kept for a while."""
     later = _change_of_level([cell for cell in cells if cell.start >= known.at], cell_s)
-    return later if later and later.kind == known.kind and later.at - known.at >= BLOCK_S else None
+    if later is None or later.kind != known.kind or later.at - known.at < BLOCK_S:
+        return None
+    return (
+        later if cells[-1].end - later.at >= _PROVEN_S else None
+    )  # A spike must not replace a lasting change.
 
 
 def _is_still_silent(periods: Sequence[Period], since: float) -> bool:
@@ -210,10 +214,18 @@ def _level_before(frames: Sequence[Period]) -> float:
     """Return the rate of the last five minutes. A mean counts batches, and a median ignores a spike."""
     latest = [frame for frame in frames if frame.end > frames[-1].end - BLOCK_S]
     if len(runs_of([frame.rate == 0 for frame in latest])) > 1:
-        *rest, busiest = sorted(latest, key=lambda frame: frame.rate)
-        is_lone_burst = total_records([busiest]) > _PATIENCE * total_records(rest)
-        return total_records(rest if is_lone_burst else latest) / total_seconds(latest)
+        return _records_without_lone_burst(latest) / total_seconds(latest)
     return median(frame.rate for frame in latest if frame.rate)
+
+
+def _records_without_lone_burst(frames: list[Period]) -> float:
+    """Return the records of these frames, without a short burst that dwarfs all the others."""
+    busy = runs_of([frame.rate > 0 for frame in frames])
+    burst = max((frames[run.start : run.stop] for run in busy), key=total_records)
+    records = total_records(frames)
+    rest = records - total_records(burst)
+    is_lone = len(busy) > 1 and total_seconds(burst) < _MIN_EARLIER_S and (1 + _PATIENCE) * rest < records
+    return rest if is_lone else records
 
 
 def _first_traffic(cells: Sequence[Period], cell_s: float) -> TrafficChange | None:

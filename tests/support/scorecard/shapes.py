@@ -174,8 +174,8 @@ SHAPES: Final = [
     ),
     Shape(
         "seeded, then a trickle",
-        steps(0, (-100, 0.05)),
-        together(at_random(steps(0, (-100, 200), (-99, 0))), regular(steps(0, (-99, 0.05)))),
+        steps(0, (-88, 0.05)),
+        together(at_random(steps(0, (-100, 100), (-88, 0))), regular(steps(0, (-88, 0.05)))),
         follows=0,
         within=inf,
         looks=[],

@@ -77,7 +77,7 @@ TARGETS: Final = {
     "3 min of 400, then 160": Target(9, 32, new_marked=70),
     "3 min of 5, then 15": Target(12, 32, new_marked=70),
     "400 to 160, later to 40": Target(9, 32, new_marked=85),
-    "seeded, then a trickle": Target(5, 32, false=0.5, marked=80, new_marked=70),
+    "seeded, then a trickle": Target(5, marked=85, new_marked=30),
     "cron, 100 s in 300": Target(8, false=7, new_false=_JOB_IN_COARSE_PAST),
     "cron, 240 s in 480": Target(5, false=13, new_false=2 * _JOB_IN_COARSE_PAST),
     "5 s spike": Target(8),
