@@ -213,7 +213,7 @@ def test_the_console_asks_for_kinit_when_the_ticket_expires(
         console.wait_for("Next: run kinit")
         console.wait_for("Controller  unknown")
         console.wait_gone("No records are being produced")
-        console.wait_gone("elect leaders")  # The footer follows one frame later.
+        console.wait_gone("E elect")  # The footer follows one frame later.
         screen = console.screen()
         assert [
             word for word in ("offline", " down", "elect", "no quorum", "start ") if word in screen
