@@ -6,6 +6,7 @@ from unittest.mock import AsyncMock
 
 import pytest
 
+from ktui._adapters.client import wrong_addresses
 from ktui._adapters.client.protocol.error_codes import ErrorCode, error_for_code
 from ktui._adapters.common.addresses import Address
 from ktui._adapters.common.errors import NoResponseError
@@ -33,7 +34,7 @@ async def test_shared_address_is_tested_once_and_is_critical_if_it_hides_a_broke
     up: tuple[int, ...], responses: list[object], expected: list[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(
-        shared_addresses, "describe_broker_configs", describe := AsyncMock(side_effect=responses)
+        wrong_addresses, "describe_broker_configs", describe := AsyncMock(side_effect=responses)
     )
     polled, events = state(brokers=up)
     poller = SharedAddressPoller(polled)
@@ -50,7 +51,7 @@ async def test_shared_address_is_tested_once_and_is_critical_if_it_hides_a_broke
 
 async def test_timeout_does_not_resolve_a_proven_duplicate(monkeypatch: pytest.MonkeyPatch) -> None:
     responses = [{}, WRONG_BROKER, NoResponseError("timed out"), {}, {}]
-    monkeypatch.setattr(shared_addresses, "describe_broker_configs", AsyncMock(side_effect=responses))
+    monkeypatch.setattr(wrong_addresses, "describe_broker_configs", AsyncMock(side_effect=responses))
     monkeypatch.setattr(shared_addresses, "_RECHECK_S", 0)
     polled, events = state()
     polled.pool.learn({**UNIQUE, 3: UNIQUE[2]})
