@@ -125,9 +125,8 @@ def _further_change(cells: Sequence[Period], cell_s: float, known: TrafficChange
     later = _change_of_level([cell for cell in cells if cell.start >= known.at], cell_s)
     if later is None or later.kind != known.kind or later.at - known.at < BLOCK_S:
         return None
-    return (
-        later if cells[-1].end - later.at >= _PROVEN_S else None
-    )  # A spike must not replace a lasting change.
+    # A spike must not replace a lasting change.
+    return later if cells[-1].end - later.at >= _PROVEN_S else None
 
 
 def _is_still_silent(periods: Sequence[Period], since: float) -> bool:
