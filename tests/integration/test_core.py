@@ -62,7 +62,8 @@ def test_busy_topic_shows_its_rate_with_a_sparkline(console: Terminal, witness: 
     )
     console.press("3", "home")
     beside_mark = "[▁-█·]+[▂-█] (?:new|started) "  # The traffic began with the cluster.
-    eventually(console, lambda: is_right(rf"{CLICKS.name} .* ok +(\d+) +(?:{sparkline}|{beside_mark})"))
+    name = f"(?:{CLICKS.name}|web_clickstream…raw +started)"  # At 80 columns, the mark shortens the name.
+    eventually(console, lambda: is_right(rf"{name} .* ok +(\d+) +(?:{sparkline}|{beside_mark})"))
 
 
 def test_tail_by_key_shows_the_newest_records_of_only_that_key(console: Terminal, witness: Witness) -> None:
