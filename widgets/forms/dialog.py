@@ -115,6 +115,8 @@ class Dialog(SafeModalScreen[Result]):
 
     def fit_scrolling_part(self) -> None:
         """Limit the scrolling widget's height so that the whole dialog fits on the screen."""
+        if not self.is_open:  # Textual runs a deferred call even if the dialog has closed since.
+            return
         part = self.scrolling_part()
         box = self.query_one("#box")
         others = (child for child in box.children if child is not part and child.display)

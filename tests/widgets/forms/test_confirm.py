@@ -41,6 +41,16 @@ async def test_dialog_is_confirmed_by_typing_the_resource_name_and_pressing_ente
         assert app.results == [True]
 
 
+async def test_dialog_may_close_between_a_resize_and_the_next_refresh() -> None:
+    app = DialogApp(ConfirmName("Delete a topic", BODY, expected="orders"))
+    async with app.run_test(size=SIZE) as pilot:
+        await app.dialog.dismiss(True)
+        # Textual hands a dialog's pending callbacks to the screen that is on top by then.
+        app.screen.call_after_refresh(app.dialog.fit_scrolling_part)
+        await pilot.pause()
+        assert (app.results, app.is_running) == ([True], True)
+
+
 @pytest.mark.parametrize("typed", ["", "order", "Orders", "orders "])
 async def test_confirm_dialog_rejects_a_wrong_name_with_a_message(typed: str) -> None:
     app = DialogApp(ConfirmName("Delete a topic", BODY, expected="orders"))
