@@ -77,7 +77,8 @@ def test_key_search_reads_only_the_partition_that_the_key_hashes_to(
     expected = {"murmur2_random": "murmur2", "consistent_random": "crc32"}.get(partitioner)
     assert expected is None or view.evidence.partitioner == expected
     assert (scan.is_complete, scan.partitions_read) == (True, tuple(range(12)))
-    assert view.counts.bytes * 10 <= scan.counts.bytes, (view.counts.bytes, scan.counts.bytes)
+    # The partition has up to 8.7% of the bytes. The samples take 1%, and up to four batches more.
+    assert view.counts.bytes <= 0.105 * scan.counts.bytes, (view.counts.bytes, scan.counts.bytes)
 
 
 def test_key_search_reads_all_partitions_if_samples_show_a_second_partitioner(
