@@ -77,7 +77,7 @@ def test_key_search_reads_only_the_partition_that_the_key_hashes_to(
     expected = {"murmur2_random": "murmur2", "consistent_random": "crc32"}.get(partitioner)
     assert expected is None or view.evidence.partitioner == expected
     assert (scan.is_complete, scan.partitions_read) == (True, tuple(range(12)))
-    # The partition has up to 8.7% of the bytes. The samples take 1%, and up to four batches more.
+    # The partition has about a twelfth of the bytes. The samples take 1%, and up to four batches more.
     assert view.counts.bytes <= 0.105 * scan.counts.bytes, (view.counts.bytes, scan.counts.bytes)
 
 
