@@ -22,7 +22,7 @@ _WORKING: Final = ("ok", "under-replicated", "at min ISR")
 _BLOCKED: Final = ("offline", "under min ISR", "writes stalled", "writes may stall")
 _BROKER_ROWS: Final = {
     "Overview": rf"│ [●▲✕▼] (\d) +(?:r\d +)?({_STATE}|)",
-    "Brokers": rf"(?m)^\W+(\d) +\S+ +(?:r\d +)?({_STATE})",
+    "Brokers": rf"(?m)^\W+(\d) +(?!non-preferred)\S+ +(?:r\d +)?({_STATE})",
     "status": rf"(?m)^ +(\d)  \S+ +({_STATE})",
 }
 
