@@ -118,6 +118,7 @@ def test_bash_completes_after_a_tilde_a_separator_and_a_redirection(tmp_path, mo
     with Terminal([shutil.which("bash"), "--norc"], env={"HOME": str(tmp_path)}) as terminal:
         terminal.type("PS1='> '; eval \"$(~/bin/ktui completion bash)\" && echo load''ed\r")
         terminal.wait_for("loaded")
+        terminal.wait_for(lambda lines: ">" in map(str.strip, lines))  # Earlier input would be echoed twice.
         terminal.type("~/bin/ktui produce t --key-separator : --null-m\tx < li\t")
         terminal.wait_for(": --null-marker x < lines.txt")
 
