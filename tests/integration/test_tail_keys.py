@@ -63,7 +63,7 @@ def test_key_search_reads_only_the_partition_that_the_key_hashes_to(
 ) -> None:
     name = new_topic(12, 1)
     pen = TrackingProducer(
-        cluster.bootstrap_servers, name, **{"partitioner": partitioner, "batch.size": 16_384, "linger.ms": 50}
+        cluster.bootstrap_servers, name, **{"partitioner": partitioner, "batch.size": 8_192, "linger.ms": 50}
     )
     fill(pen, 50_000, keys=5_000)
     records, view = found(cluster, by_key(name))
@@ -78,7 +78,7 @@ def test_key_search_reads_only_the_partition_that_the_key_hashes_to(
     assert expected is None or view.evidence.partitioner == expected
     assert (scan.is_complete, scan.partitions_read) == (True, tuple(range(12)))
     # The partition has about a twelfth of the bytes. The samples take 1%, and up to four batches more.
-    assert view.counts.bytes <= 0.105 * scan.counts.bytes, (view.counts.bytes, scan.counts.bytes)
+    assert view.counts.bytes * 10 <= scan.counts.bytes, (view.counts.bytes, scan.counts.bytes)
 
 
 def test_key_search_reads_all_partitions_if_samples_show_a_second_partitioner(
