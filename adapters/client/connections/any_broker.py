@@ -143,7 +143,7 @@ class PreferredEndpoints:
             now = time.monotonic()
             for candidate in candidates:
                 candidate.failed_at = now
-            raise _combine_errors(candidates, group.exceptions) from None
+            raise _combine_errors(candidates, group.exceptions, self._known()) from None
         for candidate in candidates:
             if candidate is not winner and (attempt := candidate.attempt(lane)) and attempt not in kept:
                 attempt.cancel_if_unused()
@@ -173,7 +173,9 @@ def _preference_key(endpoint: Endpoint) -> tuple[bool, float]:
     return not endpoint.is_connected, endpoint.failed_at
 
 
-def _combine_errors(candidates: Sequence[Endpoint], errors: Sequence[Exception]) -> Exception:
+def _combine_errors(
+    candidates: Sequence[Endpoint], errors: Sequence[Exception], known: Collection[Endpoint]
+) -> Exception:
     """Return the error to raise when every candidate failed. A cluster ID mismatch takes precedence."""
     if len(errors) == 1:
         return errors[0]
@@ -186,4 +188,11 @@ def _combine_errors(candidates: Sequence[Endpoint], errors: Sequence[Exception])
         else ConnectError(str(candidate.address), ConnectStep.PROTOCOL, "timed out", FailureKind.TIMEOUT)
         for candidate, error in zip(candidates, errors, strict=True)
     ]
-    return AllAddressesFailedError(failures)
+    # The first failure decides whether the cluster counts as down, and the brokers' order is random. It must
+    # not be a refusal while another broker may still be serving other clients.
+    undecided = [
+        failure
+        for candidate, failure in zip(candidates, failures, strict=True)
+        if candidate in known and failure.kind.is_inconclusive
+    ]
+    return AllAddressesFailedError(sorted(failures, key=lambda failure: failure not in undecided))

@@ -6,6 +6,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import random
 from collections.abc import AsyncIterator, Sequence
 
 import pytest
@@ -18,6 +19,7 @@ from ktui._adapters.common.errors import (
     ConnectError,
     ConnectionLostError,
     ConnectStep,
+    FailureKind,
     NoResponseError,
 )
 from tests.adapters.client.connections.stub import CREATE_TOPICS, METADATA, Stub, running
@@ -163,6 +165,30 @@ async def test_bootstrap_error_gives_the_reason_for_each_failed_address_on_one_l
             ConnectStep.CONNECT,
             ConnectStep.PROTOCOL,
         ]
+
+
+@pytest.mark.parametrize(
+    ("position", "is_broker", "kind"),
+    [*((position, True, FailureKind.TIMEOUT) for position in range(3)), (0, False, FailureKind.REFUSED)],
+)
+async def test_hung_broker_but_not_a_hung_bootstrap_address_outranks_refusals_in_any_order(
+    monkeypatch, position, is_broker, kind
+) -> None:
+    monkeypatch.setattr(random, "shuffle", lambda _: None)
+    stubs = brokers(3)
+    hung = stubs[position]
+    hung.is_hung = True
+    dead = [stub for stub in stubs if stub is not hung]
+    for stub in dead:
+        await stub.start()
+    async with running(hung), pool_of(hung.address) as pool:
+        for stub in dead:
+            await stub.stop()
+        register_brokers(pool, stubs if is_broker else dead)
+        with pytest.raises(AllAddressesFailedError) as caught:
+            await send_request(pool.bootstrap_link(Lane.READ, timeout_s=1))
+    assert len(caught.value.failures) == 3
+    assert caught.value.kind is kind
 
 
 async def test_bootstrap_error_is_just_the_address_and_the_reason_if_there_is_only_one_address() -> None:
