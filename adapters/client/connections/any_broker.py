@@ -188,11 +188,14 @@ def _combine_errors(
         else ConnectError(str(candidate.address), ConnectStep.PROTOCOL, "timed out", FailureKind.TIMEOUT)
         for candidate, error in zip(candidates, errors, strict=True)
     ]
-    # The first failure decides whether the cluster counts as down, and the brokers' order is random. It must
-    # not be a refusal while another broker may still be serving other clients.
-    undecided = [
-        failure
-        for candidate, failure in zip(candidates, failures, strict=True)
-        if candidate in known and failure.kind.is_inconclusive
-    ]
-    return AllAddressesFailedError(sorted(failures, key=lambda failure: failure not in undecided))
+    # The error takes its kind from the first failure, so the brokers' random order must not show in it.
+    pairs = list(zip(candidates, failures, strict=True))
+    of_brokers = iter(sorted((failure for each, failure in pairs if each in known), key=_failure_key))
+    return AllAddressesFailedError(
+        [next(of_brokers) if each in known else failure for each, failure in pairs]
+    )
+
+
+def _failure_key(failure: ConnectError) -> tuple[bool, bool, str]:
+    """Return a sort key that puts first the brokers that may still be serving other clients."""
+    return not failure.kind.is_inconclusive, not failure.is_silent, failure.address

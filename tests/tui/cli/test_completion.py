@@ -107,6 +107,7 @@ def test_tab_completes_after_colons_and_equals_signs(shell, option, tmp_path, mo
     with Terminal([program, option], env=env) as terminal:
         terminal.type(f"PS1='> '; eval \"$(ktui completion {shell})\" && echo load''ed\r")
         terminal.wait_for("loaded")
+        terminal.wait_for(lambda lines: ">" in map(str.strip, lines))  # Earlier input would be echoed twice.
         terminal.type("ktui topic restore -b 127.0.0.1:1 sav\t--log-level=deb\t")
         terminal.wait_for("saved.gz --log-level=debug")
 

@@ -13,6 +13,7 @@ from ktui._adapters.client.connections.config import ConnectionConfig
 from ktui._adapters.cluster.model import MIN_ISR, ClusterSnapshot, Mode
 from ktui._adapters.common.errors import (
     AdapterError,
+    AllAddressesFailedError,
     ConfigError,
     ConnectError,
     NoResponseError,
@@ -98,6 +99,8 @@ def _is_transient(error: AdapterError) -> bool:
 
     The broker that was just restarted may be the only known address. Authentication failures are not retried.
     """
+    if isinstance(error, AllAddressesFailedError) and not error.kind.is_authentication:
+        return any(map(_is_transient, error.failures))
     if isinstance(error, ConnectError):
         return error.is_refused or error.is_silent
     return isinstance(error, NoResponseError)

@@ -6,6 +6,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import itertools
 import random
 from collections.abc import AsyncIterator, Sequence
 
@@ -167,28 +168,50 @@ async def test_bootstrap_error_gives_the_reason_for_each_failed_address_on_one_l
         ]
 
 
-@pytest.mark.parametrize(
-    ("position", "is_broker", "kind"),
-    [*((position, True, FailureKind.TIMEOUT) for position in range(3)), (0, False, FailureKind.REFUSED)],
-)
-async def test_hung_broker_but_not_a_hung_bootstrap_address_outranks_refusals_in_any_order(
-    monkeypatch, position, is_broker, kind
-) -> None:
-    monkeypatch.setattr(random, "shuffle", lambda _: None)
-    stubs = brokers(3)
-    hung = stubs[position]
-    hung.is_hung = True
-    dead = [stub for stub in stubs if stub is not hung]
-    for stub in dead:
-        await stub.start()
-    async with running(hung), pool_of(hung.address) as pool:
-        for stub in dead:
-            await stub.stop()
-        register_brokers(pool, stubs if is_broker else dead)
+async def dead_addresses(count: int) -> list[Address]:
+    stubs = brokers(count)
+    async with running(*stubs):
+        return [stub.address for stub in stubs]
+
+
+async def connection_error(bootstrap: Address, known: Sequence[Address]) -> AllAddressesFailedError:
+    async with pool_of(bootstrap) as pool:
+        pool.learn(dict(enumerate(known)))
         with pytest.raises(AllAddressesFailedError) as caught:
             await send_request(pool.bootstrap_link(Lane.READ, timeout_s=1))
-    assert len(caught.value.failures) == 3
-    assert caught.value.kind is kind
+    return caught.value
+
+
+@pytest.mark.parametrize(
+    ("faults", "kind"),
+    [
+        (("dead", "also dead", "hung"), FailureKind.TIMEOUT),
+        (("dead", "also dead", "unresolvable"), FailureKind.OTHER),
+        (("dead", "unresolvable", "hung"), FailureKind.TIMEOUT),
+    ],
+)
+async def test_broker_that_may_be_running_outranks_refusals_in_any_order(monkeypatch, faults, kind) -> None:
+    monkeypatch.setattr(random, "shuffle", lambda _: None)
+    (hung,) = brokers(1)
+    hung.is_hung = True
+    async with running(hung):
+        dead, also_dead = await dead_addresses(2)
+        addresses = {"dead": dead, "also dead": also_dead, "hung": hung.address, "unresolvable": UNRESOLVABLE}
+        errors = [
+            await connection_error(dead, [addresses[fault] for fault in order])
+            for order in itertools.permutations(faults)
+        ]
+    assert {error.kind for error in errors} == {kind}
+    assert len({error.address for error in errors}) == 1
+
+
+async def test_hung_bootstrap_address_does_not_outrank_the_refusals_of_all_brokers() -> None:
+    (proxy,) = brokers(1)
+    proxy.is_hung = True
+    async with running(proxy):
+        error = await connection_error(proxy.address, await dead_addresses(5))
+    assert error.kind is FailureKind.REFUSED
+    assert str(proxy.address) in str(error)
 
 
 async def test_bootstrap_error_is_just_the_address_and_the_reason_if_there_is_only_one_address() -> None:

@@ -21,6 +21,7 @@ from ktui._adapters.cluster.model import (
 )
 from ktui._adapters.common.errors import (
     AdapterError,
+    AllAddressesFailedError,
     AuthenticationError,
     AuthorizationError,
     ConfigError,
@@ -300,6 +301,18 @@ async def test_safe_to_stop_with_wait_retries_if_the_bootstrap_broker_refuses_co
     cluster.failures = [refused]
     with pytest.raises(ConnectError):
         await may_stop(1)
+
+
+async def test_safe_to_stop_with_wait_retries_if_any_address_may_return(cluster: Cluster) -> None:
+    refused = ConnectError("a:9092", ConnectStep.CONNECT, "connection refused")
+    nameless = ConnectError("b:9092", ConnectStep.NAME, "does not resolve")
+    rejected = AuthenticationError("c:9092", ConnectStep.SASL, "the login was refused")
+    cluster.failures = [AllAddressesFailedError([nameless, refused])]
+    assert await may_stop(1, wait_s=60) == 0
+    for failures in ([nameless, nameless], [refused, rejected]):
+        cluster.failures = [AllAddressesFailedError(failures)]
+        with pytest.raises(AllAddressesFailedError):
+            await may_stop(1, wait_s=60)
 
 
 async def test_safe_to_stop_with_wait_does_not_retry_failed_authentication(cluster: Cluster) -> None:
