@@ -60,6 +60,7 @@ def test_outage_checks_fail_if_the_screen_reports_a_running_node_as_down(
         (checks.partitions, "usual 0 1 1 2✕ 3 2/3 at min ISR", "usual 0 1 1 2 3 2/3 at min ISR"),
         (checks.partitions, "usual 0 1 1 2✕ 3 2/3 at min ISR", "usual 0 1 1 2✕ 3 2/3 under min ISR"),
         (checks.problems, "broker 2 is down", "broker 2 is down\nbroker 3 is catching up"),
+        (checks.problems, "broker 2 is down", "broker 2 is down\nNext: 1. check ZooKeeper"),
         (checks.remembered_problems, "", "broker 2 keeps dropping out"),
         (checks.remembered_problems, "", "broker 3 has an empty disk"),
         (health_checks.header, "broker 2 is down", "1 partition is offline"),

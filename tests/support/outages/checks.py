@@ -78,6 +78,8 @@ def _blame(truth: ClusterTruth, screen: str) -> Iterator[str]:
     innocent = truth.running([*truth.brokers, *truth.voters]) - truth.suspects()
     if blamed := set(map(int, re.findall(r"\d+", " ".join(named)))) & innocent:
         yield f"running nodes are blamed: {blamed}"
+    if truth.has_majority() and re.search("(start|check) ZooKeeper", screen):
+        yield "ZooKeeper is blamed, but it is running"
 
 
 def throughput(truth: ClusterTruth, screen: str) -> Iterator[str]:
