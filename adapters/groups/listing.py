@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import time
-from collections.abc import Awaitable
+from collections.abc import Awaitable, Collection
 from typing import TypeVar
 
 from ktui._adapters.client.client import KafkaClient, LinkPool
@@ -15,6 +15,7 @@ from ktui._adapters.groups.availability import OFFLINE_FAILURE_KEY, Availability
 from ktui._adapters.groups.jobs import JobKind
 from ktui._adapters.groups.model import GroupListing
 from ktui._adapters.groups.prefetch import GroupPrefetch
+from ktui._adapters.groups.requests.list_groups import confirm_absence
 
 T = TypeVar("T")
 
@@ -67,3 +68,10 @@ class GroupLister:
 
     def _clear_fault(self, kind: JobKind, broker: int) -> None:
         self._faults.pop((kind, broker_location(broker)), None)
+
+
+async def list_expecting(lister: GroupLister, names: Collection[str]) -> dict[str, GroupListing]:
+    """Return all groups by name, and confirm the absence of any named group that no failure explains."""
+    return await confirm_absence(
+        lister.list_all, lambda groups: not lister.faults and any(name not in groups for name in names)
+    )

@@ -39,7 +39,7 @@ from ktui._adapters.groups.history.offsets_topic import OFFSETS
 from ktui._adapters.groups.model import GroupDescription, GroupListing, GroupType
 from ktui._adapters.groups.reading import GroupReport, read_groups
 from ktui._adapters.groups.requests.group_offsets import hidden_topics
-from ktui._adapters.groups.requests.list_groups import list_groups
+from ktui._adapters.groups.requests.list_groups import confirm_absence, list_groups
 from ktui._frozen import frozen
 
 T = TypeVar("T")
@@ -77,7 +77,7 @@ class CurrentGroup:
 
 async def find_group(admin: AdminClient, name: str) -> GroupListing:
     """Return the group's listing, which names its coordinator. Raises RequestError if no broker lists the group."""
-    listed, silent = await _list_all_groups(admin)
+    listed, silent = await _list_expecting(admin, [name])
     if name not in listed:
         await _reject_offline(admin, [name])
         raise _not_found_error(name, silent, None if silent else await _similar_name(name, listed))
@@ -121,6 +121,18 @@ async def search_groups(
     return {name: group for name, group in listed.items() if name in names}, silent
 
 
+async def _list_expecting(
+    admin: AdminClient, names: Collection[str]
+) -> tuple[dict[str, GroupListing], list[int]]:
+    """List all groups, and confirm the absence of any named group if every broker has responded."""
+
+    def is_absent(result: tuple[dict[str, GroupListing], list[int]]) -> bool:
+        listed, silent = result
+        return not silent and any(name not in listed for name in names)
+
+    return await confirm_absence(partial(_list_all_groups, admin), is_absent)
+
+
 async def _list_all_groups(admin: AdminClient) -> tuple[dict[str, GroupListing], list[int]]:
     """Return all groups by name, and the brokers that did not respond."""
     # The first listing counts, and a stale broker still lists the groups that it no longer coordinates.
@@ -157,7 +169,8 @@ async def require_group(admin: AdminClient, name: str) -> CurrentGroup:
 
 async def require_groups(admin: AdminClient, names: Sequence[str]) -> list[CurrentGroup]:
     """Fetch several groups like `require_group`, but list the groups of the cluster only once."""
-    listed, silent = await search_groups(admin, frozenset(names))
+    listed, silent = await _list_expecting(admin, names)
+    await _reject_offline(admin, [name for name in names if name not in listed])
     for name in names:
         if name not in listed:
             raise _not_found_error(name, silent)
@@ -166,7 +179,7 @@ async def require_groups(admin: AdminClient, names: Sequence[str]) -> list[Curre
 
 async def fetch_group_or_new(admin: AdminClient, name: str) -> CurrentGroup:
     """Fetch a group's members and offsets, or return a new empty group if all brokers respond and none lists it."""
-    listed, silent = await _list_all_groups(admin)
+    listed, silent = await _list_expecting(admin, [name])
     if name in listed:
         return await _describe_group(admin, listed[name])
     if silent:

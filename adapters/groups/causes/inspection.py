@@ -30,6 +30,7 @@ from ktui._adapters.groups.history.commits import Commits
 from ktui._adapters.groups.history.log_reader import ReadLimits, read_group_log
 from ktui._adapters.groups.history.model import GroupLog
 from ktui._adapters.groups.history.offsets_topic import OFFSETS, partition_of
+from ktui._adapters.groups.listing import list_expecting
 from ktui._adapters.groups.log_offsets import Parts, group_by_leader_async
 from ktui._adapters.groups.model import GroupDescription, GroupListing, GroupType, Member
 from ktui._adapters.groups.oneshot import GroupReader, group_not_found_error
@@ -157,7 +158,7 @@ class GroupInspection:
         exist.
         """
         reader = GroupReader(self._pool, state.snapshot, timeout_s=self._timeout_s)
-        found = (await reader.list_all()).get(self.group)
+        found = (await list_expecting(reader, [self.group])).get(self.group)
         if found is None:
             issue = coordinator_issue(state.snapshot, self.group, reader.faults)
             if issue is None:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections import Counter
+from contextlib import nullcontext
 
 import pytest
 
@@ -67,6 +68,27 @@ async def test_group_listing_reports_a_coordinator_that_never_becomes_ready() ->
         ):
             await reader.find("billing")
         assert "still loading its groups" in reader.faults[0].reason
+        await pool.close()
+
+
+@pytest.mark.parametrize(("empty_lists", "requests"), [(0, 1), (1, 2), (2, 2)])
+async def test_group_is_reported_as_missing_only_if_a_second_listing_lacks_it_too(
+    empty_lists: int, requests: int
+) -> None:
+    coordinator, seen = Coordinator(["billing"]), []
+    groups = coordinator.responses[LIST]
+
+    def respond(request: object) -> bytes:
+        seen.append(request)
+        return groups(request) if len(seen) > empty_lists else NO_TAGS + response(LIST, 5, {})
+
+    coordinator.responses[LIST] = respond
+    async with running(coordinator):
+        pool = pool_of({1: coordinator.address})
+        reader = GroupReader(pool, snapshot_of({1: coordinator.address}), timeout_s=PATIENCE_S)
+        with pytest.raises(RequestError, match="does not exist") if empty_lists == 2 else nullcontext():
+            assert (await reader.find("billing")).name == "billing"
+        assert len(seen) == requests
         await pool.close()
 
 

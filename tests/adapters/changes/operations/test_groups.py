@@ -207,6 +207,16 @@ async def test_changing_a_nonexistent_group_is_refused(stage: Stage, change: Cha
     assert ("specify its topics" in refusal) is isinstance(change, ResetOffsets)
 
 
+@EACH
+async def test_plan_finds_a_group_that_no_broker_lists_while_its_coordinator_moves(
+    stage: Stage, change: Change
+) -> None:
+    usual = await stage.plan(change)
+    stage.groups.empty_listings = len((await stage.admin.identity()).brokers)
+    plan = await stage.plan(change)
+    assert (plan.facts, plan.warnings, stage.groups.empty_listings) == (usual.facts, usual.warnings, 0)
+
+
 async def test_offset_reset_creates_a_group_that_does_not_exist_yet(
     stage: Stage, monkeypatch: pytest.MonkeyPatch
 ) -> None:
