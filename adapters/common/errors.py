@@ -190,7 +190,7 @@ class AllAddressesFailedError(ConnectError):
             ", ".join(failure.address for failure in failures), first.step, first.reason, first.kind
         )
         self.failures = tuple(failures)
-        messages = list(dict.fromkeys(map(str, failures)))
+        messages = list(dict.fromkeys(map(str, (first, *failures))))
         shown = messages[:4]
         if len(messages) > len(shown):
             shown.append(f"and {len(messages) - len(shown)} more")

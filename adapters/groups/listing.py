@@ -70,8 +70,8 @@ class GroupLister:
         self._faults.pop((kind, broker_location(broker)), None)
 
 
-async def list_expecting(lister: GroupLister, names: Collection[str]) -> dict[str, GroupListing]:
-    """Return all groups by name, and confirm the absence of any named group that no failure explains."""
+async def list_confirming_absence(lister: GroupLister, names: Collection[str]) -> dict[str, GroupListing]:
+    """Return all groups by name, and confirm the absence of any named group unless a read has failed."""
     return await confirm_absence(
         lister.list_all, lambda groups: not lister.faults and any(name not in groups for name in names)
     )

@@ -22,7 +22,7 @@ from ktui._adapters.groups.availability import OFFLINE_FAILURE_KEY, Availability
 from ktui._adapters.groups.early_records import EarlyRecords
 from ktui._adapters.groups.history.commit_patterns import CommitPatternQueue, ReadCommitPatterns
 from ktui._adapters.groups.jobs import JobKind
-from ktui._adapters.groups.listing import GroupLister, list_expecting
+from ktui._adapters.groups.listing import GroupLister, list_confirming_absence
 from ktui._adapters.groups.log_offsets import (
     LeaderRanges,
     Parts,
@@ -83,7 +83,7 @@ class GroupReader(GroupLister):
         Raises RequestError if the group does not exist or its coordinator does not respond, and NoResponseError
         if its partition of `__consumer_offsets` is offline.
         """
-        groups = await list_expecting(self, [name])
+        groups = await list_confirming_absence(self, [name])
         if name in groups:
             return groups[name]
         if Availability(self._snapshot).is_offline(name):

@@ -77,7 +77,7 @@ class CurrentGroup:
 
 async def find_group(admin: AdminClient, name: str) -> GroupListing:
     """Return the group's listing, which names its coordinator. Raises RequestError if no broker lists the group."""
-    listed, silent = await _list_expecting(admin, [name])
+    listed, silent = await _list_confirming_absence(admin, [name])
     if name not in listed:
         await _reject_offline(admin, [name])
         raise _not_found_error(name, silent, None if silent else await _similar_name(name, listed))
@@ -121,7 +121,7 @@ async def search_groups(
     return {name: group for name, group in listed.items() if name in names}, silent
 
 
-async def _list_expecting(
+async def _list_confirming_absence(
     admin: AdminClient, names: Collection[str]
 ) -> tuple[dict[str, GroupListing], list[int]]:
     """List all groups, and confirm the absence of any named group if every broker has responded."""
@@ -168,8 +168,8 @@ async def require_group(admin: AdminClient, name: str) -> CurrentGroup:
 
 
 async def require_groups(admin: AdminClient, names: Sequence[str]) -> list[CurrentGroup]:
-    """Fetch several groups like `require_group`, but list the groups of the cluster only once."""
-    listed, silent = await _list_expecting(admin, names)
+    """Fetch several groups like `require_group`, but share one listing among them."""
+    listed, silent = await _list_confirming_absence(admin, names)
     await _reject_offline(admin, [name for name in names if name not in listed])
     for name in names:
         if name not in listed:
@@ -179,7 +179,8 @@ async def require_groups(admin: AdminClient, names: Sequence[str]) -> list[Curre
 
 async def fetch_group_or_new(admin: AdminClient, name: str) -> CurrentGroup:
     """Fetch a group's members and offsets, or return a new empty group if all brokers respond and none lists it."""
-    listed, silent = await _list_expecting(admin, [name])
+    # A restore can have hundreds of new groups, so their absence is confirmed only by the check before the change.
+    listed, silent = await _list_all_groups(admin)
     if name in listed:
         return await _describe_group(admin, listed[name])
     if silent:

@@ -196,7 +196,6 @@ def _combine_errors(
     )
 
 
-def _failure_key(failure: ConnectError) -> tuple[bool, bool, bool, str]:
-    """Return a sort key that puts running brokers first, then those that may still be serving other clients."""
-    kind = failure.kind
-    return not kind.is_authentication, not kind.is_inconclusive, not failure.is_silent, failure.address
+def _failure_key(failure: ConnectError) -> tuple[bool, bool, str]:
+    """Return a sort key that puts first the brokers that may still be serving other clients."""
+    return not failure.kind.is_inconclusive, not failure.is_silent, failure.address

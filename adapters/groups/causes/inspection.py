@@ -30,7 +30,7 @@ from ktui._adapters.groups.history.commits import Commits
 from ktui._adapters.groups.history.log_reader import ReadLimits, read_group_log
 from ktui._adapters.groups.history.model import GroupLog
 from ktui._adapters.groups.history.offsets_topic import OFFSETS, partition_of
-from ktui._adapters.groups.listing import list_expecting
+from ktui._adapters.groups.listing import list_confirming_absence
 from ktui._adapters.groups.log_offsets import Parts, group_by_leader_async
 from ktui._adapters.groups.model import GroupDescription, GroupListing, GroupType, Member
 from ktui._adapters.groups.oneshot import GroupReader, group_not_found_error
@@ -76,6 +76,7 @@ class GroupInspection:
         self._snapshot = snapshot
         self._timeout_s = timeout_s
         self._listed: GroupListing | None = None
+        self._was_absent = False
         self._began_at = self._polled_at = time.time()
         self._commits_from = self._began_at
         """The time from which all commits are known."""
@@ -158,7 +159,11 @@ class GroupInspection:
         exist.
         """
         reader = GroupReader(self._pool, state.snapshot, timeout_s=self._timeout_s)
-        found = (await list_expecting(reader, [self.group])).get(self.group)
+        # The console keeps polling a group that does not exist, and must not list all groups twice each time.
+        found = (await list_confirming_absence(reader, [] if self._was_absent else [self.group])).get(
+            self.group
+        )
+        self._was_absent = found is None
         if found is None:
             issue = coordinator_issue(state.snapshot, self.group, reader.faults)
             if issue is None:

@@ -31,3 +31,9 @@ def test_authentication_failure_on_one_broker_takes_precedence_over_a_refused_co
     rejecting = ConnectError("b:1", ConnectStep.SASL, "Ticket expired", FailureKind.TICKET)
     assert AllAddressesFailedError([dead, dead]).is_refused
     assert AllAddressesFailedError([dead, rejecting]).kind is FailureKind.TICKET
+
+
+def test_authentication_failure_is_among_the_few_failures_that_the_message_lists() -> None:
+    silent = [ConnectError(f"a:{port}", ConnectStep.CONNECT, "timed out") for port in range(5)]
+    rejecting = ConnectError("b:1", ConnectStep.SASL, "wrong password", FailureKind.SASL)
+    assert "wrong password" in str(AllAddressesFailedError([*silent, rejecting]))

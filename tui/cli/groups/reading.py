@@ -9,7 +9,7 @@ from ktui._adapters.client.connections.config import ConnectionConfig
 from ktui._adapters.common.errors import NoResponseError
 from ktui._adapters.groups.availability import OFFLINE_FAILURE_KEY, Availability
 from ktui._adapters.groups.history.commit_patterns import CommitPatternReader
-from ktui._adapters.groups.listing import list_expecting
+from ktui._adapters.groups.listing import list_confirming_absence
 from ktui._adapters.groups.oneshot import GroupReader, offline_group_message
 from ktui._adapters.live.oneshot import require_topics
 from ktui._adapters.mirror.checkpoints import mark_standby_groups
@@ -43,7 +43,7 @@ async def describe_groups(
             load_topics=cluster.load_topics,
             prefetch=prefetch,
         )
-        known = await list_expecting(reader, requested)
+        known = await list_confirming_absence(reader, requested)
         groups = [known[name] for name in requested if name in known]
         offline = [
             name for name in requested if name not in known and Availability(snapshot).is_offline(name)

@@ -12,13 +12,11 @@ from collections.abc import AsyncIterator, Sequence
 
 import pytest
 
-from ktui._adapters.client.connections.endpoint import Endpoint
 from ktui._adapters.client.connections.lane import Lane
 from ktui._adapters.client.connections.pool import AnyLink, BrokerPool
 from ktui._adapters.common.addresses import Address
 from ktui._adapters.common.errors import (
     AllAddressesFailedError,
-    AuthenticationError,
     ConnectError,
     ConnectionLostError,
     ConnectStep,
@@ -206,17 +204,6 @@ async def test_broker_that_may_be_running_outranks_refusals_in_any_order(monkeyp
         ]
     assert {error.kind for error in errors} == {kind}
     assert len({error.address for error in errors}) == 1
-
-
-async def test_rejected_password_is_among_the_failures_that_the_error_lists(monkeypatch) -> None:
-    async def fail(endpoint, *_, **__) -> None:
-        if endpoint.address.port == 6:
-            raise AuthenticationError(str(endpoint.address), ConnectStep.SASL, "wrong password")
-        raise ConnectError(str(endpoint.address), ConnectStep.CONNECT, "timed out")
-
-    monkeypatch.setattr(Endpoint, "connect", fail)
-    known = [Address("127.0.0.1", port) for port in range(1, 7)]
-    assert "wrong password" in str(await connection_error(known[0], known))
 
 
 async def test_hung_bootstrap_address_does_not_outrank_the_refusals_of_all_brokers() -> None:

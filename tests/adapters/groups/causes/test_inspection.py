@@ -9,6 +9,7 @@ from typing import Any
 import pytest
 
 from ktui._adapters.client.protocol.error_codes import ErrorCode
+from ktui._adapters.common.errors import RequestError
 from ktui._adapters.groups.causes import inspection
 from ktui._adapters.groups.causes.facts import GroupFacts
 from ktui._adapters.groups.causes.inconclusive import is_inconclusive
@@ -20,7 +21,15 @@ from ktui._adapters.groups.model import Committed
 from ktui._adapters.groups.reading import GroupReport
 from tests.adapters.client.connections.stub import METADATA, running
 from tests.adapters.groups import coordinators
-from tests.adapters.groups.coordinators import COMMITTED, RANGES, TOPIC, Coordinator, pool_of, snapshot_of
+from tests.adapters.groups.coordinators import (
+    COMMITTED,
+    LIST,
+    RANGES,
+    TOPIC,
+    Coordinator,
+    pool_of,
+    snapshot_of,
+)
 from tests.support.patience import PATIENCE_S
 
 DESCRIBE_CONFIGS = 32
@@ -52,6 +61,21 @@ async def poll_group(broker: Coordinator) -> GroupFacts:
             return await GroupInspection(pool, lambda: snapshot_of(brokers), "g", timeout_s=5).poll()
         finally:
             await pool.close()
+
+
+async def test_absence_of_the_group_is_confirmed_once_and_not_at_every_poll() -> None:
+    broker, requests = Coordinator([]), []
+    respond = broker.responses[LIST]
+    broker.responses[LIST] = lambda request: requests.append(request) or respond(request)
+    async with running(broker):
+        brokers = {1: broker.address}
+        pool = pool_of(brokers)
+        watching = GroupInspection(pool, lambda: snapshot_of(brokers), "g", timeout_s=PATIENCE_S)
+        for total in (2, 3, 4):
+            with pytest.raises(RequestError, match="does not exist"):
+                await watching.poll()
+            assert len(requests) == total
+        await pool.close()
 
 
 async def test_purging_consumed_records_is_not_diagnosed_as_record_loss(monkeypatch: Any) -> None:

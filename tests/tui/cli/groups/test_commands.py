@@ -5,6 +5,7 @@ from collections.abc import AsyncIterator, Iterable, Sequence
 from contextlib import asynccontextmanager
 from dataclasses import replace
 from typing import Any
+from unittest.mock import AsyncMock
 
 import pytest
 
@@ -102,6 +103,17 @@ async def test_group_list_json_includes_lag_and_the_brokers_that_could_not_be_qu
     unknown = report["groups"][2]
     assert (unknown["members"], unknown["lag"], unknown["status"]) == (None, None, None)
     assert report["faults"][0]["where"] == "broker 2"
+
+
+@pytest.mark.parametrize("has_failed", [False, True])
+async def test_group_describe_lists_again_for_a_missing_group_unless_a_broker_has_failed(
+    monkeypatch: pytest.MonkeyPatch, has_failed: bool
+) -> None:
+    without_billing = {"archiver": Reader.known["archiver"]}
+    monkeypatch.setattr(Reader, "list_all", AsyncMock(side_effect=[without_billing, Reader.known]))
+    monkeypatch.setattr(Reader, "faults", (FAULT,) * has_failed)
+    code = await describe_groups(ConnectionConfig(), ["archiver", "billing"], over_s=None, as_json=True)
+    assert (code == 0, Reader.list_all.await_count) == ((False, 1) if has_failed else (True, 2))
 
 
 async def test_group_describe_prints_existing_groups_and_an_error_for_a_missing_group(
