@@ -177,10 +177,14 @@ async def require_groups(admin: AdminClient, names: Sequence[str]) -> list[Curre
     return [await _describe_group(admin, listed[name]) for name in names]
 
 
-async def fetch_group_or_new(admin: AdminClient, name: str) -> CurrentGroup:
-    """Fetch a group's members and offsets, or return a new empty group if all brokers respond and none lists it."""
-    # A restore can have hundreds of new groups, so their absence is confirmed only by the check before the change.
-    listed, silent = await _list_all_groups(admin)
+async def fetch_group_or_new(
+    admin: AdminClient, name: str, *, confirms_absence: bool = False
+) -> CurrentGroup:
+    """Fetch a group's members and offsets, or return a new empty group if all brokers respond and none lists it.
+
+    With `confirms_absence`, a group whose coordinator is moving is found too, but a new group takes longer.
+    """
+    listed, silent = await _list_confirming_absence(admin, [name] if confirms_absence else [])
     if name in listed:
         return await _describe_group(admin, listed[name])
     if silent:

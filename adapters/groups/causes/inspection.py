@@ -160,9 +160,8 @@ class GroupInspection:
         """
         reader = GroupReader(self._pool, state.snapshot, timeout_s=self._timeout_s)
         # The console keeps polling a group that does not exist, and must not list all groups twice each time.
-        found = (await list_confirming_absence(reader, [] if self._was_absent else [self.group])).get(
-            self.group
-        )
+        expected = [] if self._was_absent else [self.group]
+        found = (await list_confirming_absence(reader, expected)).get(self.group)
         self._was_absent = found is None
         if found is None:
             issue = coordinator_issue(state.snapshot, self.group, reader.faults)

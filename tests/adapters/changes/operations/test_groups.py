@@ -207,7 +207,9 @@ async def test_changing_a_nonexistent_group_is_refused(stage: Stage, change: Cha
     assert ("specify its topics" in refusal) is isinstance(change, ResetOffsets)
 
 
-@EACH
+@pytest.mark.parametrize(
+    "change", [*CHANGES, ResetOffsets("billing", ResetTarget.LATEST, only=(("orders", None),))]
+)
 async def test_plan_finds_a_group_that_no_broker_lists_while_its_coordinator_moves(
     stage: Stage, change: Change
 ) -> None:
