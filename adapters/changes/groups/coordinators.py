@@ -75,9 +75,9 @@ class CurrentGroup:
         return f"broker {self.listed.coordinator}, the group coordinator"
 
 
-async def find_group(admin: AdminClient, name: str) -> GroupListing:
+async def find_group(admin: AdminClient, name: str, *, confirms_absence: bool = True) -> GroupListing:
     """Return the group's listing, which names its coordinator. Raises RequestError if no broker lists the group."""
-    listed, silent = await _list_confirming_absence(admin, [name])
+    listed, silent = await _list_confirming_absence(admin, [name] if confirms_absence else [])
     if name not in listed:
         await _reject_offline(admin, [name])
         raise _not_found_error(name, silent, None if silent else await _similar_name(name, listed))

@@ -234,8 +234,11 @@ async def test_group_permissions_are_read_from_the_coordinator(
     admin = BrokerAdmin(context.pool)
     actual = await admin.authorized_operations(SubjectKind.GROUP, "billing")
     assert actual == (None if kind is None else {AclOperation.READ})
+    listing = AsyncMock(wraps=groups._list_all_groups)
+    monkeypatch.setattr(groups, "_list_all_groups", listing)
     with pytest.raises(RequestError, match="Group other does not exist"):
         await admin.authorized_operations(SubjectKind.GROUP, "other")
+    assert listing.await_count == 1
 
 
 @pytest.mark.parametrize("reported", [frozenset({AclOperation.DESCRIBE}), frozenset[AclOperation]()])
