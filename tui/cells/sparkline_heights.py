@@ -44,9 +44,11 @@ def heights(cells: Values, cell_s: float, batch: float) -> Values:
         if surprise(records, expected) > _DRAWN_SURPRISE and abs(records - expected) > 1.5 * batch:
             for place in run:
                 drawn[place] = 1 + bisect_left(_RATIOS, rates[place] / usual)
-    for run in runs_of([rate == 0 for rate in rates]):
+    known = [place for place, rate in enumerate(cells) if rate is not None]  # A gap does not end a pause.
+    for run in runs_of([cells[place] == 0 for place in known]):
         if cell_s * usual * len(run) >= max(_MIN_MISSING, 1.5 * batch):
-            drawn[run.start : run.stop] = [0] * len(run)
+            for place in known[run.start : run.stop]:
+                drawn[place] = 0
     return tuple(drawn)
 
 

@@ -5,6 +5,7 @@ from random import Random
 import pytest
 
 from ktui._adapters.rates.snapshot import RatesSnapshot
+from ktui._tui.cells import sparkline_heights
 from ktui._tui.cells.rate_sparklines import draw, span_s
 from tests.adapters.rates.arrivals import arrivals, watch
 from tests.adapters.rates.samples import Cluster, topic
@@ -60,3 +61,8 @@ def test_failover_of_eight_seconds_leaves_a_gap_wherever_it_falls(phase_s: int, 
     bars = heights(cluster.view)
     assert 8 in bars
     assert bars[-1] != 8
+
+
+def test_pause_that_continues_after_a_gap_is_not_drawn_as_traffic() -> None:
+    cells = (4.0, 0.0, 0.0, None, None, 0.0)
+    assert sparkline_heights.heights(cells, cell_s=25.0, batch=100.0) == (4, 0, 0, None, None, 0)
