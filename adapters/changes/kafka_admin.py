@@ -297,7 +297,8 @@ class BrokerAdmin:
 
     async def _group_operations(self, name: str) -> frozenset[AclOperation] | None:
         """Return the principal's authorized operations on a group, or None if they are unknown."""
-        listed = await find_group(self, name, confirms_absence=False)  # The plan has confirmed it.
+        # Overlooking a group only leaves its permissions unknown, which is not worth a wait.
+        listed = await find_group(self, name, confirms_absence=False)
         if (kind := listed.type) is None:
             return None
         return await self.client.on_coordinator(

@@ -76,7 +76,10 @@ class CurrentGroup:
 
 
 async def find_group(admin: AdminClient, name: str, *, confirms_absence: bool = True) -> GroupListing:
-    """Return the group's listing, which names its coordinator. Raises RequestError if no broker lists the group."""
+    """Return the group's listing, which names its coordinator. Raises RequestError if no broker lists the group.
+
+    Without `confirms_absence`, it raises sooner, but can overlook a group whose coordinator is moving.
+    """
     listed, silent = await _list_confirming_absence(admin, [name] if confirms_absence else [])
     if name not in listed:
         await _reject_offline(admin, [name])
