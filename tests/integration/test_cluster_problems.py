@@ -75,13 +75,15 @@ def slow_down(watcher: Watcher, *topics: str) -> None:
 
 
 def fill(watcher: Watcher, *topics: str) -> None:
-    """Produce a backlog that only the leader must acknowledge."""
-    producer = Producer({"bootstrap.servers": watcher.real.cluster.bootstrap_servers, "acks": 1})
+    """Produce a backlog and wait until it is committed. A replica needs only the committed records to be in sync."""
+    producer = Producer({"bootstrap.servers": watcher.real.cluster.bootstrap_servers, "acks": "all"})
+    errors = []
     for topic in topics:
         for _ in range(BACKLOG_MB):
-            producer.produce(topic, b"x" * 900_000)
+            producer.produce(topic, b"x" * 900_000, on_delivery=lambda error, _: errors.append(error))
             producer.poll(0)
-    assert producer.flush(SERVER_PATIENCE_S) == 0
+    producer.flush(SERVER_PATIENCE_S)
+    assert errors == [None] * (len(topics) * BACKLOG_MB)
 
 
 @pytest.mark.usefixtures("spread")
@@ -138,6 +140,8 @@ def test_broker_that_is_still_catching_up_is_reported_as_the_cause_of_under_repl
         fill(watcher, *topics)
         real.cluster.inject_fault(FaultAction.RESTART, "broker-3")
         real.done("config", "set", "--topic", "refusing", "min.insync.replicas=3")
+        for name in topics:
+            assert 3 not in real.client.topic(name)[0].isr, f"Kafka has not throttled the replica of {name}"
         wrong = ("red broker-catching-up:3", slowed)
         view = watcher.wait("copies come back slowly", *wrong)
         refusing, lagging = view.by_key["under-min-isr:refusing"], view.by_key["under-replicated:lagging"]
