@@ -143,8 +143,11 @@ def test_mixed_kafka_versions_are_reported_until_all_brokers_run_the_same_versio
         for watcher in watching_brokers(cluster, tmp_path, report):
             level = {"inter.broker.protocol.version": older} if mode is SandboxMode.ZOOKEEPER else {}
             with run_custom_broker(cluster, 2, level, version=newer):
-                view = watcher.wait_for("versions differ", lambda view: "versions-differ" in view.by_key)
-                assert not view.counted_problems
+                # The new version can be known before the restarted broker has answered the next probe.
+                view = watcher.wait_for(
+                    "versions differ",
+                    lambda view: not view.counted_problems and "versions-differ" in view.by_key,
+                )
                 assert newer in str(view.by_key["versions-differ"].reason)
                 assert watcher.listed()["versions-differ"]["severity"] == "note"
             cluster.inject_fault(FaultAction.RESTART, "broker-2")
