@@ -75,7 +75,7 @@ def slow_down(watcher: Watcher, *topics: str) -> None:
 
 
 def fill(watcher: Watcher, *topics: str) -> None:
-    """Produce a backlog and wait until it is committed. A replica needs only the committed records to be in sync."""
+    """Produce a backlog and wait until it is committed. A replica needs only committed records to rejoin the ISR."""
     producer = Producer({"bootstrap.servers": watcher.real.cluster.bootstrap_servers, "acks": "all"})
     errors = []
     for topic in topics:
@@ -141,7 +141,7 @@ def test_broker_that_is_still_catching_up_is_reported_as_the_cause_of_under_repl
         real.cluster.inject_fault(FaultAction.RESTART, "broker-3")
         real.done("config", "set", "--topic", "refusing", "min.insync.replicas=3")
         for name in topics:
-            assert 3 not in real.client.topic(name)[0].isr, f"Kafka has not throttled the replica of {name}"
+            assert 3 not in real.client.topic(name)[0].isr, (name, real.client.settings(name))
         wrong = ("red broker-catching-up:3", slowed)
         view = watcher.wait("copies come back slowly", *wrong)
         refusing, lagging = view.by_key["under-min-isr:refusing"], view.by_key["under-replicated:lagging"]
