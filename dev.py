@@ -49,8 +49,7 @@ DEVELOPER_LOCK = ROOT / "locks/requirements-dev.lock"
 BUNDLE_LOCK = ROOT / "locks/requirements-bundle.lock"
 MUTATION_LOCK = ROOT / "locks/requirements-mutation.lock"
 DIST = ROOT / "dist"
-RELEASED_MODULES = ROOT / "src/ktui/_compat/modules.txt"  # The installation has type stubs for them.
-LINKS = [f"src/ktui/_{folder}" for folder in ("adapters", "tui", "widgets")]
+LINKS = [f"src/ktui/{folder}" for folder in ("adapters", "tui", "widgets")]
 PARALLEL_OPTIONS = ("-n", "auto", "--dist", "loadscope", "--no-loadscope-reorder")
 PYTHON_VARIABLES = ("PYTHONHOME", "PYTHONPATH", "PYTHONSTARTUP")
 IGNORED_VARIABLES = ("PIP_TARGET", "PIP_PREFIX", "PIP_ROOT", "UV_FIND_LINKS", *PYTHON_VARIABLES)
@@ -104,7 +103,7 @@ def digest(*parts: object) -> str:
 def expected_stamps(is_developer: bool) -> dict[Path, str]:
     """Return the digest that each stamp file in .venv must contain for the environment to be up to date."""
     libraries = digest(RUN_LOCK, DEVELOPER_LOCK, sys.version, sys.base_prefix, str(VENV))
-    project = digest(libraries, ROOT / "pyproject.toml", ROOT / "src/ktui/__init__.py", RELEASED_MODULES)
+    project = digest(libraries, ROOT / "pyproject.toml", ROOT / "src/ktui/__init__.py")
     stamps = {VENV / "libraries.sha256": libraries, VENV / "project.sha256": project}
     return {**stamps, VENV / "tools.sha256": libraries} if is_developer else stamps
 
@@ -152,7 +151,7 @@ def create_symlinks() -> None:
     """Create the package symlinks in src/ktui, which a checkout has but a source distribution lacks."""
     for name in LINKS:
         link = ROOT / name
-        target = Path("../..") / link.name.removeprefix("_")
+        target = Path("../..") / link.name
         if link.is_file() and link.read_bytes() == bytes(target):  # Some zip tools unpack a link as text.
             link.unlink()
         if not link.is_dir():
@@ -254,13 +253,6 @@ def smoke_test(temp_dir: Path, what: str) -> None:
     log_step(f"the {what} installs and runs with the dependencies in {PROGRAM_LOCK.name}")
 
 
-def check_wheel_types(temp_dir: Path) -> None:
-    """Type-check a program against the installed wheel, outside the repository, as its users would."""
-    program = shutil.copy(ROOT / "tests/tools/typed_program.py", temp_dir)
-    command = [VENV / "bin/mypy", "--strict", "--python-executable", temp_dir / "venv/bin/python", program]
-    run_captured(command, "checking a program's types against the wheel", temp_dir)
-
-
 # --- the commands ---
 
 
@@ -334,7 +326,7 @@ def command_lint(arguments: list[str]) -> None:
     """Check lint rules and formatting with ruff"""
     with locked_venv():
         run_check("ruff found problems", VENV / "bin" / "ruff", "check", *arguments)
-        # Only through the links does ruff see that `ktui._adapters` is no foreign package.
+        # Only through the links does ruff see that `ktui.adapters` is no foreign package.
         private_imports = ("check", "--preview", "--select=PLC2701", *(f"{link}/" for link in LINKS))
         run_check("the source imports a library's private name", VENV / "bin" / "ruff", *private_imports)
         run_check(
@@ -407,9 +399,6 @@ def command_dist(arguments: list[str]) -> None:
         )
         pip_install(python, ["--no-deps", wheel], "installing the wheel")
         smoke_test(temp_dir, "wheel")
-        check_wheel_types(temp_dir)
-        uses = ROOT / "tests/tools/released_uses.py"
-        run_captured([python, "-I", uses], "using the released Python names of the wheel", temp_dir)
         log_step("building the single file")
         run_check(
             "the single file failed verification",

@@ -20,9 +20,9 @@ import pytest
 from tests.support.virtual_clock import CLOCK
 
 # isort: split
-from ktui._adapters.common import running_work, steps
-from ktui._adapters.common.gc_tuning import collect_with_short_pauses
-from ktui._widgets.text.labels import KNOWN_NAMES
+from ktui.adapters.common import running_work, steps
+from ktui.adapters.common.gc_tuning import collect_with_short_pauses
+from ktui.widgets.text.labels import KNOWN_NAMES
 from tests.support import other_work, patience, sweeps
 from tests.support.idle_loop import use_idle_detection
 from tests.support.parsed_styles import parse_styles_once
@@ -34,7 +34,6 @@ pytest_plugins = [
     "tests.support.own_ports",
     "tests.support.scheduling",
     "tests.support.preflight",
-    "tests.support.released_names",
     "tests.support.shards",
     "tests.support.thorough",
 ]

@@ -12,17 +12,17 @@ from pathlib import Path
 
 import pytest
 
-from ktui._adapters.client.connections.gate.gate import gate_of
-from ktui._adapters.client.connections.lane import Lane
-from ktui._adapters.client.connections.pool import AnyLink, BrokerPool, NodeLink
-from ktui._adapters.client.requests.change_result import ChangeResult
-from ktui._adapters.cluster.topics import TopicChunk, TopicMap
-from ktui._adapters.live.connect import LiveCluster
-from ktui._adapters.parsing.fields import Field
-from ktui._adapters.recordings.stored_names import NEVER_WRITTEN
-from ktui._adapters.records.filters.conditions import AnyMatches, HeaderMatches, KeyMatches, ValueMatches
-from ktui._tui.application.app import KtuiApp
-from ktui._tui.cli.help_pages import CommandGroup
+from ktui.adapters.client.connections.gate.gate import gate_of
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.connections.pool import AnyLink, BrokerPool, NodeLink
+from ktui.adapters.client.requests.change_result import ChangeResult
+from ktui.adapters.cluster.topics import TopicChunk, TopicMap
+from ktui.adapters.live.connect import LiveCluster
+from ktui.adapters.parsing.fields import Field
+from ktui.adapters.recordings.stored_names import NEVER_WRITTEN
+from ktui.adapters.records.filters.conditions import AnyMatches, HeaderMatches, KeyMatches, ValueMatches
+from ktui.tui.application.app import KtuiApp
+from ktui.tui.cli.help_pages import CommandGroup
 
 ROOT = Path(__file__).parents[1]
 OPTIONAL_MEMBERS = [
@@ -65,7 +65,6 @@ def test_another_implementation_of_a_pool_needs_no_gate() -> None:
 
 @pytest.mark.parametrize(("owner", "name"), OPTIONAL_MEMBERS)
 def test_optional_member_exists(owner: type, name: str) -> None:
-    # Aliases of released names do not count, because only other programs load them.
     member = next(vars(base)[name] for base in owner.__mro__ if name in vars(base))
     assert getattr(member, "fget", member).__name__ == name
 

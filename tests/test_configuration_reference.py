@@ -8,8 +8,8 @@ from typing import Final
 
 import pytest
 
-from ktui._tui.actions import paths
-from ktui._tui.profiles import config, problem_table, profile, secret_sources
+from ktui.tui.actions import paths
+from ktui.tui.profiles import config, problem_table, profile, secret_sources
 
 ROOT: Final = Path(__file__).resolve().parents[1]
 REFERENCE: Final = ROOT / "docs/configuration.md"

@@ -10,24 +10,24 @@ from typing import Final
 import click
 import pytest
 
-from ktui._adapters.authentication import client_properties
-from ktui._adapters.authentication.client_properties import read_security
-from ktui._adapters.authentication.msk_iam import aws_region
-from ktui._adapters.authentication.security import (
+from ktui.adapters.authentication import client_properties
+from ktui.adapters.authentication.client_properties import read_security
+from ktui.adapters.authentication.msk_iam import aws_region
+from ktui.adapters.authentication.security import (
     AwsLogin,
     KerberosLogin,
     OAuthLogin,
     PasswordLogin,
     Security,
 )
-from ktui._adapters.authentication.tls import create_ssl_context
-from ktui._adapters.client.connections.socket_opener import apply_address_overrides
-from ktui._adapters.common.addresses import parse_addresses
-from ktui._adapters.tunnels.parse import parse_via
-from ktui._adapters.zookeeper.connection.zk_config import read_zk_config
-from ktui._tui.cli.root import command_line
-from ktui._tui.profiles.config import read_config
-from ktui._tui.profiles.connection import profile_connection_config
+from ktui.adapters.authentication.tls import create_ssl_context
+from ktui.adapters.client.connections.socket_opener import apply_address_overrides
+from ktui.adapters.common.addresses import parse_addresses
+from ktui.adapters.tunnels.parse import parse_via
+from ktui.adapters.zookeeper.connection.zk_config import read_zk_config
+from ktui.tui.cli.root import command_line
+from ktui.tui.profiles.config import read_config
+from ktui.tui.profiles.connection import profile_connection_config
 from tests.support.code_blocks import PAGES, blocks
 from tests.support.keytool_stores import STORES
 

@@ -13,11 +13,11 @@ from typing import Final
 import click
 import pytest
 
-from ktui._tui.actions.commands import COMMANDS
-from ktui._tui.cli.root import command_line
-from ktui._tui.views.brokers import rows as broker_rows
-from ktui._tui.views.partitions import rows as partition_rows
-from ktui._tui.views.topics import rows as topic_rows
+from ktui.tui.actions.commands import COMMANDS
+from ktui.tui.cli.root import command_line
+from ktui.tui.views.brokers import rows as broker_rows
+from ktui.tui.views.partitions import rows as partition_rows
+from ktui.tui.views.topics import rows as topic_rows
 from tests.tools import manual
 
 ROOT: Final = Path(__file__).resolve().parents[1]
@@ -29,7 +29,7 @@ CODE: Final = sorted(
 )
 MIN_FRAGMENT_LENGTH: Final = 5
 """The minimum length of a message fragment that is searched for."""
-BASE_DIRECTORIES: Final = ("", "adapters", "tui", "tui/cli", "tui/views", "widgets", "src/ktui/_compat")
+BASE_DIRECTORIES: Final = ("", "adapters", "tui", "tui/cli", "tui/views", "widgets")
 """The directories to which a path in a document may be relative."""
 PATH: Final = re.compile(r"`([a-z_.]+(?:/[a-z_.]+)*(?:/|\.py|\.tcss))`")
 
@@ -137,7 +137,7 @@ def test_every_path_in_the_architecture_document_exists() -> None:
 
 def test_the_examples_in_docstrings_run() -> None:
     paths = [path.relative_to(ROOT).with_suffix("") for path in CODE if ">>> " in path.read_text()]
-    modules = [importlib.import_module("ktui._" + ".".join(path.parts)) for path in paths]
+    modules = [importlib.import_module("ktui." + ".".join(path.parts)) for path in paths]
     assert modules
     assert [module.__name__ for module in modules if doctest.testmod(module, verbose=False).failed] == []
 

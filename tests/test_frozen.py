@@ -13,7 +13,7 @@ from typing import Any, ClassVar
 
 import pytest
 
-from ktui._frozen import UNCOMPILED_INSTANCES, frozen, mutable
+from ktui.frozen import UNCOMPILED_INSTANCES, frozen, mutable
 
 MAKERS = [frozen, partial(dataclass, frozen=True, slots=True)]
 

@@ -7,9 +7,9 @@ from pkgutil import resolve_name
 
 import pytest
 
-from ktui._tui.actions.commands import COMMANDS
-from ktui._tui.actions.screens import NUMBERED, SCREENS
-from ktui._tui.views.pages import load_view_class
+from ktui.tui.actions.commands import COMMANDS
+from ktui.tui.actions.screens import NUMBERED, SCREENS
+from ktui.tui.views.pages import load_view_class
 from tests.support.loaded_modules import REPORT, ROOT, loaded_by
 from tests.support.network.non_kafka_servers import closed_port
 
@@ -18,13 +18,13 @@ KAFKA = ("aiokafka", "kazoo", "kio")
 RUN_KTUI = f"""
 import atexit, sys
 atexit.register(exec, {REPORT!r}, {{}})
-from ktui._tui.cli import main
+from ktui.tui.cli import main
 main()
 """
 RUN_KTUI_TO_ITS_HELP = f"""
 import os, sys
 os._exit = lambda code: exec({REPORT!r}, {{}}) or sys.exit(code)
-from ktui._tui.cli import main
+from ktui.tui.cli import main
 main()
 """
 RUN_KTUI_TO_ITS_END = RUN_KTUI_TO_ITS_HELP.replace("sys.exit(code)", "sys.exit(0)")
@@ -38,9 +38,9 @@ UNUSED_BY_ONE_SHOT_COMMANDS = (
 )  # fmt: skip
 START_FEED = """
 import asyncio, os, sys
-import ktui._tui.cli.root, ktui._tui.application.startup_preview
-from ktui._adapters.live.feed import Feed
-from ktui._tui.cli.console import target_from_addresses
+import ktui.tui.cli.root, ktui.tui.application.startup_preview
+from ktui.adapters.live.feed import Feed
+from ktui.tui.cli.console import target_from_addresses
 sys.stdout.reconfigure(line_buffering=True)
 def let_tasks_start():
     for _ in range(5):
@@ -50,7 +50,7 @@ with feed.metadata_first():
     let_tasks_start()
 """
 OTHER_CHECKS = tuple(
-    f"ktui._adapters.{name}.poller" for name in ("groups", "transactions", "latency", "mirror")
+    f"ktui.adapters.{name}.poller" for name in ("groups", "transactions", "latency", "mirror")
 )
 HELP_MODULES = 120
 # Each of ktui's modules costs about 0.6 ms and 30 kB.
@@ -67,7 +67,7 @@ def modules(directory: str) -> list[str]:
     """Return the names of all modules in one of the three packages."""
     paths = (ROOT / directory).rglob("*.py")
     names = (path.relative_to(ROOT).with_suffix("").parts for path in paths if path.stem != "__main__")
-    return sorted("ktui._" + ".".join(parts).removesuffix(".__init__") for parts in names)
+    return sorted("ktui." + ".".join(parts).removesuffix(".__init__") for parts in names)
 
 
 def test_version_option_imports_no_third_party_library() -> None:
@@ -87,62 +87,62 @@ def test_help_option_loads_few_modules_and_no_heavy_library() -> None:
 
 
 def test_console_entry_point_imports_neither_textual_nor_the_kafka_libraries() -> None:
-    _, loaded = loaded_by(f"import ktui._tui.cli.root, ktui._tui.cli.console\n{REPORT}")
-    assert loaded.isdisjoint((*TERMINAL, *KAFKA, "ktui._tui.application.app", "ktui._adapters.live.feed"))
+    _, loaded = loaded_by(f"import ktui.tui.cli.root, ktui.tui.cli.console\n{REPORT}")
+    assert loaded.isdisjoint((*TERMINAL, *KAFKA, "ktui.tui.application.app", "ktui.adapters.live.feed"))
 
 
 def test_the_startup_preview_does_not_load_textual() -> None:
-    _, loaded = loaded_by(f"import ktui._tui.application.startup_preview\n{REPORT}")
-    assert loaded.isdisjoint(("textual", "plotext", "ktui._tui.application.app"))
+    _, loaded = loaded_by(f"import ktui.tui.application.startup_preview\n{REPORT}")
+    assert loaded.isdisjoint(("textual", "plotext", "ktui.tui.application.app"))
 
 
 def test_overview_screen_imports_no_code_for_tailing_or_for_changing_the_cluster() -> None:
     _, loaded = loaded_by(
-        f"import ktui._tui.application.app, ktui._tui.views.overview.view, ktui._adapters.live.feed\n{REPORT}"
+        f"import ktui.tui.application.app, ktui.tui.views.overview.view, ktui.adapters.live.feed\n{REPORT}"
     )
-    assert {name for name in loaded if name.startswith("ktui._adapters.changes.operations")} == set()
+    assert {name for name in loaded if name.startswith("ktui.adapters.changes.operations")} == set()
     assert loaded.isdisjoint(
-        ("ktui._tui.dialogs.opening", "ktui._tui.views.tail.view", "ktui._adapters.changes.executor")
+        ("ktui.tui.dialogs.opening", "ktui.tui.views.tail.view", "ktui.adapters.changes.executor")
     )
 
 
 def test_preloading_imports_the_numbered_screens_but_no_rare_screen_or_operation() -> None:
     _, loaded = loaded_by(
-        "import ktui._tui.application.app\nfrom ktui._adapters.common.ui_priority import ScreenPriority\n"
-        f"from ktui._tui.application import preload; preload._import_modules(ScreenPriority())\n{REPORT}"
+        "import ktui.tui.application.app\nfrom ktui.adapters.common.ui_priority import ScreenPriority\n"
+        f"from ktui.tui.application import preload; preload._import_modules(ScreenPriority())\n{REPORT}"
     )
     assert {load_view_class(screen.name).__module__ for screen in NUMBERED} <= loaded
-    assert "ktui._tui.dialogs.change_dialog" in loaded
-    assert loaded.isdisjoint(f"ktui._tui.views.{name}.view" for name in ("review", "upgrade", "schemas"))
-    assert loaded.isdisjoint(("ktui._adapters.changes.operations", "msgspec", "plotext", "kazoo", "kio"))
+    assert "ktui.tui.dialogs.change_dialog" in loaded
+    assert loaded.isdisjoint(f"ktui.tui.views.{name}.view" for name in ("review", "upgrade", "schemas"))
+    assert loaded.isdisjoint(("ktui.adapters.changes.operations", "msgspec", "plotext", "kazoo", "kio"))
     assert count_own(loaded) < PRELOADED_MODULES
 
 
 def test_every_screen_and_dialog_that_loads_on_first_use_exists() -> None:
     views = [f"views.{view}" for screen in SCREENS for view in (screen.view, screen.choice) if view]
     for path in (*views, *(command.opens for command in COMMANDS if command.opens)):
-        assert callable(resolve_name(f"ktui._tui.{path}")), path
+        assert callable(resolve_name(f"ktui.tui.{path}")), path
 
 
 def test_looking_up_an_operation_imports_no_other() -> None:
     _, loaded = loaded_by(
-        "import ktui._adapters.changes.executor\nfrom ktui._adapters.changes.registry import OPERATIONS_BY_NAME\n"
+        "import ktui.adapters.changes.executor\nfrom ktui.adapters.changes.registry import OPERATIONS_BY_NAME\n"
         f"OPERATIONS_BY_NAME['create-topic']\n{REPORT}"
     )
-    package = "ktui._adapters.changes.operations."
+    package = "ktui.adapters.changes.operations."
     assert {name for name in loaded if name.startswith(package)} == {f"{package}create_topic"}
 
 
 def test_produce_connects_before_it_imports_the_executor_or_the_readers() -> None:
-    _, loaded = loaded_by(f"import ktui._tui.cli.records.produce_runner\n{REPORT}")
-    assert loaded.isdisjoint(("ktui._adapters.changes.executor", "ktui._adapters.client.reader", "kio"))
+    _, loaded = loaded_by(f"import ktui.tui.cli.records.produce_runner\n{REPORT}")
+    assert loaded.isdisjoint(("ktui.adapters.changes.executor", "ktui.adapters.client.reader", "kio"))
 
 
 def test_the_first_topic_row_does_not_wait_for_the_imports_of_other_checks() -> None:
     wait = "    while 'groups' not in feed.cluster_state.problems.not_known: let_tasks_start()\n"
     _, loaded = loaded_by(f"{START_FEED}{wait}    exec({REPORT!r}); os._exit(0)", closed_port())
-    assert loaded.isdisjoint(("textual", *OTHER_CHECKS, "ktui._adapters.records", "kazoo", "kio"))
-    assert "ktui._adapters.groups.problems" not in loaded
+    assert loaded.isdisjoint(("textual", *OTHER_CHECKS, "ktui.adapters.records", "kazoo", "kio"))
+    assert "ktui.adapters.groups.problems" not in loaded
     assert count_own(loaded) < FIRST_ROW_MODULES
 
 
@@ -152,16 +152,16 @@ def test_the_other_checks_start_after_the_first_topic_row() -> None:
 
 
 def test_importing_the_chart_screen_does_not_import_plotext() -> None:
-    _, loaded = loaded_by(f"import ktui._tui.application.app, ktui._tui.views.chart.view\n{REPORT}")
-    assert "ktui._tui.views.chart.view" in loaded
-    assert loaded.isdisjoint(("plotext", "ktui._widgets.charts.chart", "ktui._widgets.charts.plotting"))
+    _, loaded = loaded_by(f"import ktui.tui.application.app, ktui.tui.views.chart.view\n{REPORT}")
+    assert "ktui.tui.views.chart.view" in loaded
+    assert loaded.isdisjoint(("plotext", "ktui.widgets.charts.chart", "ktui.widgets.charts.plotting"))
 
 
 @pytest.mark.parametrize(
     ("directory", "foreign"),
     [
-        ("adapters", (*TERMINAL, "click", "ktui._tui", "ktui._widgets")),
-        ("widgets", (*KAFKA, "ktui._adapters", "ktui._tui")),
+        ("adapters", (*TERMINAL, "click", "ktui.tui", "ktui.widgets")),
+        ("widgets", (*KAFKA, "ktui.adapters", "ktui.tui")),
     ],
 )
 def test_adapters_and_widgets_import_nothing_from_other_layers(
@@ -175,9 +175,9 @@ def test_adapters_and_widgets_import_nothing_from_other_layers(
 
 
 def test_status_command_does_not_import_adapters_that_it_does_not_need() -> None:
-    _, loaded = loaded_by(f"import ktui._adapters.live.oneshot, ktui._tui.cli.cluster.status; {REPORT}")
+    _, loaded = loaded_by(f"import ktui.adapters.live.oneshot, ktui.tui.cli.cluster.status; {REPORT}")
     for part in ("changes.executor", "rates.sampling", "records"):
-        assert not {name for name in loaded if name.startswith(f"ktui._adapters.{part}")}, part
+        assert not {name for name in loaded if name.startswith(f"ktui.adapters.{part}")}, part
 
 
 @pytest.mark.parametrize(
@@ -204,11 +204,11 @@ def test_cli_command_imports_only_the_modules_that_it_uses(
     command: str, also_unused: tuple[str, ...]
 ) -> None:
     # The refused connection ends the command early, so the modules that print a status are imported here.
-    printers = "from ktui._tui.cli.cluster import status_json, status_text, status_problems as status_wrong\n"
+    printers = "from ktui.tui.cli.cluster import status_json, status_text, status_problems as status_wrong\n"
     program = printers * (command == "status") + RUN_KTUI_TO_ITS_END
     _, loaded = loaded_by(program, *command.split(), "-b", closed_port())
-    assert "ktui._adapters.live.snapshot_reducer" in loaded
-    unused = tuple(f"ktui._{name}." for name in (*UNUSED_BY_ONE_SHOT_COMMANDS, *also_unused))
+    assert "ktui.adapters.live.snapshot_reducer" in loaded
+    unused = tuple(f"ktui.{name}." for name in (*UNUSED_BY_ONE_SHOT_COMMANDS, *also_unused))
     assert {name for name in loaded if f"{name}.".startswith(unused)} == set()
     assert loaded.isdisjoint(("textual", "plotext", "kazoo", "kio"))
     assert command == "group list" or loaded.isdisjoint(("rich", "decimal"))
@@ -217,7 +217,7 @@ def test_cli_command_imports_only_the_modules_that_it_uses(
 
 def test_loading_the_codecs_for_describe_requests_does_not_import_the_kio_library() -> None:
     _, loaded = loaded_by(
-        "from ktui._adapters.client.connections.codec import ApiKey, get_codec\n"
+        "from ktui.adapters.client.connections.codec import ApiKey, get_codec\n"
         f"get_codec(ApiKey.DESCRIBE_CONFIGS, 4), get_codec(ApiKey.DESCRIBE_TOPIC_PARTITIONS, 0)\n{REPORT}"
     )
     assert "kio" not in loaded

@@ -89,9 +89,9 @@ def test_dev_py_repairs_links_that_a_zip_tool_unpacked_as_text(tmp_path: Path) -
     (tmp_path / "src/ktui").mkdir(parents=True)
     for package in ("adapters", "tui", "widgets"):
         (tmp_path / package).mkdir()
-        (tmp_path / "src/ktui" / f"_{package}").write_text(f"../../{package}")
+        (tmp_path / "src/ktui" / package).write_text(f"../../{package}")
     runpy.run_path(str(tmp_path / "dev.py"))["create_symlinks"]()
-    assert (tmp_path / "src/ktui/_tui").samefile(tmp_path / "tui")
+    assert (tmp_path / "src/ktui/tui").samefile(tmp_path / "tui")
 
 
 @pytest.mark.matrix

@@ -16,26 +16,25 @@ import pytest
 ROOT = Path(__file__).resolve().parents[1]
 LINT = "from importlinter.cli import lint_imports_command; lint_imports_command()"
 PLANTS = [
-    ("layers", "widgets/planted.py", "import ktui._adapters"),
-    ("layers", "adapters/planted.py", "import ktui._widgets"),
-    ("layers", "adapters/planted.py", "import ktui._tui"),
-    ("layers", "widgets/planted.py", "def late() -> None:\n    import ktui._tui"),
-    ("adapter-layers", "adapters/client/requests/planted.py", "import ktui._adapters.changes"),
+    ("layers", "widgets/planted.py", "import ktui.adapters"),
+    ("layers", "adapters/planted.py", "import ktui.widgets"),
+    ("layers", "adapters/planted.py", "import ktui.tui"),
+    ("layers", "widgets/planted.py", "def late() -> None:\n    import ktui.tui"),
+    ("adapter-layers", "adapters/client/requests/planted.py", "import ktui.adapters.changes"),
     ("adapter-layers", "adapters/planted.py", "# a module that is in no layer"),
-    ("lanes-in-client", "tui/planted.py", "from ktui._adapters.client.connections.lane import Lane"),
-    ("lanes-in-client", "adapters/changes/planted.py", "from ktui._adapters.client.lanes import lane_for"),
+    ("lanes-in-client", "tui/planted.py", "from ktui.adapters.client.connections.lane import Lane"),
+    ("lanes-in-client", "adapters/changes/planted.py", "from ktui.adapters.client.lanes import lane_for"),
     (
         "routing-in-client",
         "adapters/changes/planted.py",
-        "import ktui._adapters.client.requests.list_offsets",
+        "import ktui.adapters.client.requests.list_offsets",
     ),
     (
         "routing-in-client",
         "adapters/groups/planted.py",
-        "import ktui._adapters.client.requests.find_coordinator",
+        "import ktui.adapters.client.requests.find_coordinator",
     ),
-    ("routing-in-client", "tui/planted.py", "import ktui._adapters.client.requests.offsets.wire"),
-    ("compat-unused", "tui/planted.py", "import ktui._compat.wrappers"),
+    ("routing-in-client", "tui/planted.py", "import ktui.adapters.client.requests.offsets.wire"),
     ("adapters-no-terminal", "adapters/planted.py", "import textual.app"),
     ("adapters-no-terminal", "adapters/planted.py", "import rich"),
     ("adapters-no-terminal", "adapters/planted.py", "import click"),
@@ -48,7 +47,7 @@ PLANTS = [
     (
         "fetch-in-client",
         "adapters/groups/planted.py",
-        "from ktui._adapters.client.requests.fetch import fetch",
+        "from ktui.adapters.client.requests.fetch import fetch",
     ),
     ("plotext-in-widgets", "tui/planted.py", "import plotext"),
     ("one-regex", "tui/planted.py", "import regex"),
@@ -63,7 +62,7 @@ PLANTS = [
         "from aws_msk_iam_sasl_signer import MSKAuthTokenProvider",
     ),
     ("serve-extra", "tui/planted.py", "import textual_serve.server"),
-    ("acyclic", "tui/planted.py", "import ktui._tui.planted_other"),
+    ("acyclic", "tui/planted.py", "import ktui.tui.planted_other"),
 ]
 
 
@@ -106,7 +105,7 @@ def found(tmp_path_factory: pytest.TempPathFactory) -> dict[str, str]:
         shutil.copytree(ROOT / directory, tree / directory, ignore=skip)
     for number, (_, path, violation) in enumerate(PLANTS):
         (tree / path).with_stem(f"planted_{number}").write_text(f"{violation}\n")
-    (tree / "tui/planted_other.py").write_text(f"import ktui._tui.planted_{len(PLANTS) - 1}\n")
+    (tree / "tui/planted_other.py").write_text(f"import ktui.tui.planted_{len(PLANTS) - 1}\n")
     done = lint(tree)
     assert done.returncode == 1, done.stdout + done.stderr
     _, _, broken = done.stdout.partition("Broken contracts")

@@ -8,7 +8,7 @@ from unittest.mock import Mock
 
 import pytest
 
-from ktui._adapters.sandbox.spec import FaultAction, Role
+from ktui.adapters.sandbox.spec import FaultAction, Role
 from tests.support.outages import checks, health_checks
 from tests.support.outages.ground_truth import ClusterTruth
 from tests.support.outages.partitions import PartitionTruth

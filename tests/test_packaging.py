@@ -147,8 +147,7 @@ def test_no_function_exceeds_50_lines() -> None:
 
 def test_private_functions_and_classes_are_used_only_in_their_own_files() -> None:
     """To share one, drop its underscore."""
-    live = (path for path in PACKAGE if "_compat" not in path.parts)
-    assert {name for path in live for name in outline(path).private_imports} == set()
+    assert {name for path in PACKAGE for name in outline(path).private_imports} == set()
 
 
 def test_no_module_in_the_three_packages_has_a_leading_underscore() -> None:

@@ -10,7 +10,7 @@ from types import SimpleNamespace
 
 import pytest
 
-from ktui._adapters.sandbox.errors import SandboxError
+from ktui.adapters.sandbox.errors import SandboxError
 from tests.support import preflight
 from tests.support.patience import PROCESS_PATIENCE_S
 from tests.support.shards import TESTS

@@ -7,7 +7,7 @@ from importlib import import_module
 from pathlib import Path
 from re import _parser
 
-from ktui._adapters.metadata_log.decoding import change_runs
+from ktui.adapters.metadata_log.decoding import change_runs
 
 ROOT = Path(__file__).parents[1]
 POSSESSIVE_GROUP = re.compile(r"\)(?:[*+?]|\{[^}]+\})\+")
@@ -35,7 +35,7 @@ def test_groups_with_a_possessive_quantifier_are_atomic() -> None:
         path for package in ("adapters", "tui", "widgets") for path in (ROOT / package).rglob("*.py")
     ):
         if POSSESSIVE_GROUP.search(path.read_text(encoding="utf-8")):
-            module = import_module("ktui._" + ".".join(path.relative_to(ROOT).with_suffix("").parts))
+            module = import_module("ktui." + ".".join(path.relative_to(ROOT).with_suffix("").parts))
             patterns = [each for each in vars(module).values() if isinstance(each, re.Pattern)]
             if module is change_runs:
                 patterns += change_runs._compile_patterns((b"ab", b"cd"))

@@ -46,7 +46,7 @@ def results(root):
 
 def test_gate_has_every_shard():
     assert list(release_checks()) == ["ci", "bench", *SHARDS]
-    assert release_checks()["released"].command[-2:] == ("--shard", "released")
+    assert release_checks()["compare"].command[-2:] == ("--shard", "compare")
 
 
 def test_gate_resumes_from_a_record_that_git_ignores(root):

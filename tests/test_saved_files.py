@@ -9,39 +9,39 @@ from typing import Final
 
 import pytest
 
-from ktui._adapters.authentication.client_properties import read_security
-from ktui._adapters.authentication.oauth import TokenError
-from ktui._adapters.authentication.security import (
+from ktui.adapters.authentication.client_properties import read_security
+from ktui.adapters.authentication.oauth import TokenError
+from ktui.adapters.authentication.security import (
     Mechanism,
     OAuthLogin,
     PasswordLogin,
     Security,
     SecurityProtocol,
 )
-from ktui._adapters.authentication.token_endpoint import fetch_oauth_token
-from ktui._adapters.changes.groups.offsets_file import read_offsets
-from ktui._adapters.changes.reassignments.reassignment_file import read_reassignment_file
-from ktui._adapters.changes.topic_spec import CreateTopic
-from ktui._adapters.changes.topics.definition import load_definition
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.common.schema_file import SchemaFile
-from ktui._adapters.common.secret import Secret
-from ktui._adapters.common.text_files import read_text
-from ktui._adapters.connectors.config_file import read_config as read_config_of_connector
-from ktui._adapters.connectors.offsets import parse_offsets
-from ktui._adapters.connectors.offsets import read_offsets as read_connector_offsets
-from ktui._adapters.records.decoding.protobuf import create_reader
-from ktui._adapters.records.decoding.schema_files import read_schema
-from ktui._adapters.schemas.difference import parse_schema_fields
-from ktui._adapters.schemas.field import SchemaField
-from ktui._adapters.zookeeper.connection.zk_config import ZkConfig, read_zk_config
-from ktui._adapters.zookeeper.connection.zk_sasl import ZkSasl
-from ktui._compat.retired.zookeeper import parse_zk_config
-from ktui._tui.profiles.config import read_config
-from ktui._tui.profiles.secret_sources import read_secret
-from ktui._tui.profiles.table import ConfigTable
+from ktui.adapters.authentication.token_endpoint import fetch_oauth_token
+from ktui.adapters.changes.groups.offsets_file import read_offsets
+from ktui.adapters.changes.reassignments.reassignment_file import read_reassignment_file
+from ktui.adapters.changes.topic_spec import CreateTopic
+from ktui.adapters.changes.topics.definition import load_definition
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.common.schema_file import SchemaFile
+from ktui.adapters.common.secret import Secret
+from ktui.adapters.common.text_files import read_text
+from ktui.adapters.connectors.config_file import read_config as read_config_of_connector
+from ktui.adapters.connectors.offsets import parse_offsets
+from ktui.adapters.connectors.offsets import read_offsets as read_connector_offsets
+from ktui.adapters.records.decoding.protobuf import create_reader
+from ktui.adapters.records.decoding.schema_files import read_schema
+from ktui.adapters.schemas.difference import parse_schema_fields
+from ktui.adapters.schemas.field import SchemaField
+from ktui.adapters.zookeeper.connection.zk_config import ZkConfig, read_zk_config
+from ktui.adapters.zookeeper.connection.zk_sasl import ZkSasl
+from ktui.tui.profiles.config import read_config
+from ktui.tui.profiles.secret_sources import read_secret
+from ktui.tui.profiles.table import ConfigTable
 from tests.support.file_encodings import check_saved
+from tests.support.leftovers.zookeeper import parse_zk_config
 
 Chance = random.Random
 SCRAM: Final = "org.apache.kafka.common.security.scram.ScramLoginModule"

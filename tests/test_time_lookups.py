@@ -17,7 +17,6 @@ TIMESTAMP_ARGUMENTS = {
 }
 """The functions that send ListOffsets, each with the positions that its timestamp can have."""
 FORWARDERS = {
-    "src/ktui/_compat/wrappers/routing.py:listed_offsets": "a released function that returns the raw response",
     "adapters/rates/past/pacing.py:_send": "sends what TimeLookup asks for, at the broker's pace",
     "adapters/records/reading/lookup.py:records_at_time": "sends what TimeLookup asks for, on the tail's lane",
     "adapters/records/reading/lookup.py:_list_leader_offsets": "serves `offsets`, whose callers are checked",
@@ -43,7 +42,7 @@ def sends_timestamp(call: ast.Call) -> bool:
 def test_no_code_outside_the_kafka_client_looks_up_offsets_by_timestamp() -> None:
     found = {
         f"{path.relative_to(ROOT)}:{function}"
-        for package in ("adapters", "tui", "src/ktui/_compat")
+        for package in ("adapters", "tui")
         for path in (ROOT / package).rglob("*.py")
         if not path.is_relative_to(ROOT / "adapters/client") and "offsets(" in (source := path.read_text())
         for function in raw_lookups(source)

@@ -9,19 +9,19 @@ from typing import Final
 
 import pytest
 
-from ktui._adapters.changes.groups.reset_change import parse_topic_selection
-from ktui._adapters.changes.quotas.quota_fields import QUOTA_FIELDS
-from ktui._adapters.changes.reassignments.balance_request import GOAL_FIELDS
-from ktui._adapters.changes.reassignments.request import parse_assignments, parse_partitions
-from ktui._adapters.changes.topic_spec import parse_assignment, parse_configs, to_broker_value
-from ktui._adapters.common.addresses import Address, parse_addresses
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.parsing.durations import parse_duration_ms
-from ktui._adapters.parsing.fields import FieldTimeContext, parse_field_value
-from ktui._adapters.parsing.sizes import parse_size_bytes
-from ktui._adapters.records.filters.operands import parse_partition_list
-from ktui._adapters.records.tail_start import EARLIEST, LastRecords, Offset, parse_start
-from ktui._adapters.zookeeper.connection.ensemble import Ensemble, parse_ensemble
+from ktui.adapters.changes.groups.reset_change import parse_topic_selection
+from ktui.adapters.changes.quotas.quota_fields import QUOTA_FIELDS
+from ktui.adapters.changes.reassignments.balance_request import GOAL_FIELDS
+from ktui.adapters.changes.reassignments.request import parse_assignments, parse_partitions
+from ktui.adapters.changes.topic_spec import parse_assignment, parse_configs, to_broker_value
+from ktui.adapters.common.addresses import Address, parse_addresses
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.parsing.durations import parse_duration_ms
+from ktui.adapters.parsing.fields import FieldTimeContext, parse_field_value
+from ktui.adapters.parsing.sizes import parse_size_bytes
+from ktui.adapters.records.filters.operands import parse_partition_list
+from ktui.adapters.records.tail_start import EARLIEST, LastRecords, Offset, parse_start
+from ktui.adapters.zookeeper.connection.ensemble import Ensemble, parse_ensemble
 
 Chance = random.Random
 BLANKS: Final = ("", " ", "\N{NO-BREAK SPACE}", "\t ")

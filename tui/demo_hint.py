@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from typing import Final, NamedTuple
 
-from ktui._adapters.problems.model import ProblemKind
-from ktui._tui.actions.page_stack import PageStack, ScreenName
-from ktui._tui.console.state import ConsoleState
-from ktui._widgets.lines.segments import StatusSegment
-from ktui._widgets.text.cells import Line, TextRun, Tone, line
+from ktui.adapters.problems.model import ProblemKind
+from ktui.tui.actions.page_stack import PageStack, ScreenName
+from ktui.tui.console.state import ConsoleState
+from ktui.widgets.lines.segments import StatusSegment
+from ktui.widgets.text.cells import Line, TextRun, Tone, line
 
 
 class _Tip(NamedTuple):

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from ktui._widgets.samples.gallery import Gallery
+from ktui.widgets.samples.gallery import Gallery
 
 if __name__ == "__main__":
     Gallery().run()

@@ -14,9 +14,9 @@ from dataclasses import replace
 from enum import StrEnum
 from typing import Final
 
-from ktui._adapters.acls.hosts import host_matches, parse_cidr
-from ktui._adapters.acls.indirect_grants import UNKNOWN_GRANTS, IndirectGrants
-from ktui._adapters.acls.model import (
+from ktui.adapters.acls.hosts import host_matches, parse_cidr
+from ktui.adapters.acls.indirect_grants import UNKNOWN_GRANTS, IndirectGrants
+from ktui.adapters.acls.model import (
     ALL_OPERATIONS,
     ANY_HOST,
     CLUSTER_NAME,
@@ -25,8 +25,8 @@ from ktui._adapters.acls.model import (
     Permission,
     ResourceKind,
 )
-from ktui._adapters.client.protocol.acl_operation import AclOperation
-from ktui._frozen import frozen
+from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.frozen import frozen
 
 IMPLIED_BY: Final = {
     AclOperation.DESCRIBE: (AclOperation.READ, AclOperation.WRITE, AclOperation.DELETE, AclOperation.ALTER),

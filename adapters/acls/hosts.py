@@ -12,10 +12,10 @@ from collections.abc import Iterable
 from ipaddress import IPv4Address, IPv4Network, IPv6Address, IPv6Network, ip_address, ip_network
 from typing import Final
 
-from ktui._adapters.acls.model import ANY_HOST
-from ktui._adapters.acls.releases import are_at_least
-from ktui._adapters.cluster.compatible import KAFKA_COMPATIBLE
-from ktui._adapters.cluster.model import BrokerState, ClusterSnapshot, Mode
+from ktui.adapters.acls.model import ANY_HOST
+from ktui.adapters.acls.releases import are_at_least
+from ktui.adapters.cluster.compatible import KAFKA_COMPATIBLE
+from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, Mode
 
 _FIRST_WITH_CIDR: Final = (4, 4)
 _CIDR: Final = re.compile(r"\[?([^/\]]+)\]?/([0-9]{1,3})")

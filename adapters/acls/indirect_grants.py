@@ -11,9 +11,9 @@ from __future__ import annotations
 
 from typing import Final
 
-from ktui._adapters.acls.releases import are_at_least
-from ktui._adapters.cluster.model import BrokerState, ClusterSnapshot, Mode
-from ktui._frozen import frozen
+from ktui.adapters.acls.releases import are_at_least
+from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, Mode
+from ktui.frozen import frozen
 
 
 @frozen

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from enum import StrEnum
 from typing import Final
 
-from ktui._frozen import frozen
+from ktui.frozen import frozen
 
 ALL_OPERATIONS: Final = "All"
 """The ACL operation that matches every operation."""

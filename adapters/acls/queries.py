@@ -4,14 +4,14 @@ from __future__ import annotations
 
 from typing import Final
 
-from ktui._adapters.acls.model import AclEntry, Quota, ScramUser
-from ktui._adapters.acls.requests.acls import describe_acls
-from ktui._adapters.acls.requests.client_quotas import describe_quotas
-from ktui._adapters.acls.requests.scram_users import describe_scram_users
-from ktui._adapters.client.client import KafkaClient, LinkPool
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.common.errors import RequestError
+from ktui.adapters.acls.model import AclEntry, Quota, ScramUser
+from ktui.adapters.acls.requests.acls import describe_acls
+from ktui.adapters.acls.requests.client_quotas import describe_quotas
+from ktui.adapters.acls.requests.scram_users import describe_scram_users
+from ktui.adapters.client.client import KafkaClient, LinkPool
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.common.errors import RequestError
 
 RESPONSE_TIMEOUT_S: Final = 5.0
 

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Final, TypeVar
 
-from ktui._adapters.common.formats import format_throughput
-from ktui._frozen import frozen
+from ktui.adapters.common.formats import format_throughput
+from ktui.frozen import frozen
 
 
 @frozen

@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Mapping
 from typing import Final, TypeAlias
 
-from ktui._adapters.acls.model import Quota, quote_if_padded
+from ktui.adapters.acls.model import Quota, quote_if_padded
 
 Entity: TypeAlias = Mapping[str, str | None]
 """The names by entity type, as in `Quota.entity`. None means the default for that type."""

@@ -6,11 +6,11 @@ from collections.abc import Callable, Container, Iterator, Mapping
 from enum import StrEnum
 from typing import Final
 
-from ktui._adapters.alerts.model import BLIND, Sighting
-from ktui._adapters.cluster.disks import growth, reassignment_progress
-from ktui._adapters.cluster.health import CLASSES_WORST_FIRST, PartitionClass, PartitionHealth
-from ktui._adapters.cluster.mirror_topics import MirrorLog, MirrorTopic
-from ktui._adapters.cluster.model import (
+from ktui.adapters.alerts.model import BLIND, Sighting
+from ktui.adapters.cluster.disks import growth, reassignment_progress
+from ktui.adapters.cluster.health import CLASSES_WORST_FIRST, PartitionClass, PartitionHealth
+from ktui.adapters.cluster.mirror_topics import MirrorLog, MirrorTopic
+from ktui.adapters.cluster.model import (
     HIDDEN_TOPICS,
     MIN_ISR,
     NO_TOPICS_RETURNED,
@@ -18,20 +18,20 @@ from ktui._adapters.cluster.model import (
     ClusterSnapshot,
     Mode,
 )
-from ktui._adapters.cluster.problems import flapping as flapping_module
-from ktui._adapters.cluster.problems.quorum_replicas import is_fetching
-from ktui._adapters.common.errors import FailureKind
-from ktui._adapters.groups.activity.progress import COMMIT_GRACE_S
-from ktui._adapters.groups.availability import Availability
-from ktui._adapters.groups.consumed import as_consumed
-from ktui._adapters.groups.health import DEFAULT_STALL_TIMEOUT_S, FAR_BEHIND_S, has_age
-from ktui._adapters.groups.model import EMPTY_STATES, LagStatus
-from ktui._adapters.groups.snapshot import GroupsSnapshot
-from ktui._adapters.groups.verdict import has_finished_run
-from ktui._adapters.live.state_publisher import ClusterState
-from ktui._adapters.problems.model import TRANSACTION_KINDS, Problem, ProblemKind, Severity, problem_key
-from ktui._adapters.timeline.kinds import EventKind as Step
-from ktui._adapters.transactions.model import TRANSACTIONS
+from ktui.adapters.cluster.problems import flapping as flapping_module
+from ktui.adapters.cluster.problems.quorum_replicas import is_fetching
+from ktui.adapters.common.errors import FailureKind
+from ktui.adapters.groups.activity.progress import COMMIT_GRACE_S
+from ktui.adapters.groups.availability import Availability
+from ktui.adapters.groups.consumed import as_consumed
+from ktui.adapters.groups.health import DEFAULT_STALL_TIMEOUT_S, FAR_BEHIND_S, has_age
+from ktui.adapters.groups.model import EMPTY_STATES, LagStatus
+from ktui.adapters.groups.snapshot import GroupsSnapshot
+from ktui.adapters.groups.verdict import has_finished_run
+from ktui.adapters.live.state_publisher import ClusterState
+from ktui.adapters.problems.model import TRANSACTION_KINDS, Problem, ProblemKind, Severity, problem_key
+from ktui.adapters.timeline.kinds import EventKind as Step
+from ktui.adapters.transactions.model import TRANSACTIONS
 
 Annotate = Callable[[Problem], Mapping[str, str]]
 """A function that returns the alert annotations for a problem."""

@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-from ktui._adapters.groups.consumed import consumed_partitions
-from ktui._adapters.groups.health import FAR_BEHIND_S, has_members, is_still_committed
-from ktui._adapters.groups.model import NORMAL_TIME_LAG_S, GroupDetail
-from ktui._adapters.groups.verdict import has_finished_run
-from ktui._adapters.problems.limits import LAG_KINDS, ProblemLimits
-from ktui._adapters.problems.model import ProblemKind
+from ktui.adapters.groups.consumed import consumed_partitions
+from ktui.adapters.groups.health import FAR_BEHIND_S, has_members, is_still_committed
+from ktui.adapters.groups.model import NORMAL_TIME_LAG_S, GroupDetail
+from ktui.adapters.groups.verdict import has_finished_run
+from ktui.adapters.problems.limits import LAG_KINDS, ProblemLimits
+from ktui.adapters.problems.model import ProblemKind
 
 
 def is_still_lagging(kind: str, detail: GroupDetail | None, limits: ProblemLimits) -> bool:

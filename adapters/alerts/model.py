@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Final
 
-from ktui._adapters.problems.model import Severity
-from ktui._frozen import frozen
+from ktui.adapters.problems.model import Severity
+from ktui.frozen import frozen
 
 BLIND: Final = "watcher-blind"
 """The kind of alert that fires when the watcher cannot monitor the cluster, or a part of it."""

@@ -7,8 +7,8 @@ import json
 from collections.abc import Iterable
 from typing import Any, Final
 
-from ktui._adapters.alerts.model import TEST, Alert
-from ktui._adapters.parsing.timestamps import iso_utc
+from ktui.adapters.alerts.model import TEST, Alert
+from ktui.adapters.parsing.timestamps import iso_utc
 
 Json = dict[str, Any]
 

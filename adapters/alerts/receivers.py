@@ -25,15 +25,15 @@ from typing import Final
 from urllib.parse import SplitResult, unquote, urlsplit
 
 from ktui import __version__
-from ktui._adapters.alerts.model import Alert
-from ktui._adapters.alerts.payloads import alert_document, alertmanager_payload, webhook_document
-from ktui._adapters.common.errors import AdapterError, ConfigError
-from ktui._adapters.common.login_backoff import LoginBackoff
-from ktui._adapters.common.secret import Secret
-from ktui._adapters.common.web_address import parse_web_address
-from ktui._adapters.tunnels.http_responses import HttpFailure, classify_failure, retry_after_s
-from ktui._adapters.tunnels.json_client import describe_http_error
-from ktui._adapters.tunnels.web import NoRedirects, create_opener
+from ktui.adapters.alerts.model import Alert
+from ktui.adapters.alerts.payloads import alert_document, alertmanager_payload, webhook_document
+from ktui.adapters.common.errors import AdapterError, ConfigError
+from ktui.adapters.common.login_backoff import LoginBackoff
+from ktui.adapters.common.secret import Secret
+from ktui.adapters.common.web_address import parse_web_address
+from ktui.adapters.tunnels.http_responses import HttpFailure, classify_failure, retry_after_s
+from ktui.adapters.tunnels.json_client import describe_http_error
+from ktui.adapters.tunnels.web import NoRedirects, create_opener
 
 RESPONSE_TIMEOUT_S: Final = 10.0
 COMMAND_TIMEOUT_S: Final = 30.0

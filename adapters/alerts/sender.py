@@ -12,12 +12,12 @@ from functools import partial
 from math import inf
 from typing import Final
 
-from ktui._adapters.alerts.model import Alert
-from ktui._adapters.alerts.payloads import fingerprint
-from ktui._adapters.alerts.receivers import AlertDeliveryError, AlertRejectedError, Receiver
-from ktui._adapters.alerts.tracker import AlertEntry, AlertTracker, Receipt
-from ktui._adapters.common import daemon_thread
-from ktui._adapters.problems.model import Severity
+from ktui.adapters.alerts.model import Alert
+from ktui.adapters.alerts.payloads import fingerprint
+from ktui.adapters.alerts.receivers import AlertDeliveryError, AlertRejectedError, Receiver
+from ktui.adapters.alerts.tracker import AlertEntry, AlertTracker, Receipt
+from ktui.adapters.common import daemon_thread
+from ktui.adapters.problems.model import Severity
 
 REPEAT_S: Final = 60.0
 """The interval for resending all alerts, because a restarted Alertmanager has lost them."""

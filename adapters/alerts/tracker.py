@@ -12,9 +12,9 @@ from dataclasses import dataclass, field, fields, replace
 from typing import Any, Final, NamedTuple
 from uuid import uuid4
 
-from ktui._adapters.alerts.model import Alert, Sighting
-from ktui._adapters.common.formats import plural
-from ktui._adapters.problems.model import ProblemKind, Severity
+from ktui.adapters.alerts.model import Alert, Sighting
+from ktui.adapters.common.formats import plural
+from ktui.adapters.problems.model import ProblemKind, Severity
 
 RESOLVE_AFTER_S: Final = 60.0
 """How long a problem must be gone before its alert resolves. An earlier recurrence is the same alert."""

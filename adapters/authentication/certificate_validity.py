@@ -10,9 +10,9 @@ import ssl
 from datetime import UTC, datetime
 from typing import Final
 
-from ktui._adapters.authentication.der import Element, parse_der
-from ktui._adapters.authentication.security import TlsSettings
-from ktui._frozen import frozen
+from ktui.adapters.authentication.der import Element, parse_der
+from ktui.adapters.authentication.security import TlsSettings
+from ktui.frozen import frozen
 
 _DAY_S: Final = 86_400
 _WARNING_WINDOW_S: Final = 30 * _DAY_S

@@ -6,17 +6,17 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Final
 
-from ktui._adapters.authentication.client_properties import kafka_opts_login
-from ktui._adapters.authentication.config_providers import PLACEHOLDER, PROVIDERS, USUAL_ALIASES
-from ktui._adapters.authentication.file_formats import misread_reason
-from ktui._adapters.authentication.jaas_file import kafka_opts_jaas_file
-from ktui._adapters.authentication.property_aliases import FILE_PROPERTIES, with_java_names
-from ktui._adapters.authentication.property_uses import PropertyUse, account_for
-from ktui._adapters.authentication.property_values import PropertyValues
-from ktui._adapters.common.addresses import Address, parse_addresses
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.common.java_properties import normalize_key, parse_properties
-from ktui._adapters.common.text_files import read_text
+from ktui.adapters.authentication.client_properties import kafka_opts_login
+from ktui.adapters.authentication.config_providers import PLACEHOLDER, PROVIDERS, USUAL_ALIASES
+from ktui.adapters.authentication.file_formats import misread_reason
+from ktui.adapters.authentication.jaas_file import kafka_opts_jaas_file
+from ktui.adapters.authentication.property_aliases import FILE_PROPERTIES, with_java_names
+from ktui.adapters.authentication.property_uses import PropertyUse, account_for
+from ktui.adapters.authentication.property_values import PropertyValues
+from ktui.adapters.common.addresses import Address, parse_addresses
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.common.java_properties import normalize_key, parse_properties
+from ktui.adapters.common.text_files import read_text
 
 _ADDRESS_KEYS: Final = ("bootstrap.servers", "metadata.broker.list", "bootstrap-servers")
 _DESCRIPTOR_PATHS: Final = ("/dev/fd/", "/dev/stdin", "/proc/")

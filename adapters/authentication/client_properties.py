@@ -15,11 +15,11 @@ from itertools import permutations
 from pathlib import Path
 from typing import Final
 
-from ktui._adapters.authentication.jaas import LoginModule, format_jaas, parse_jaas
-from ktui._adapters.authentication.jaas_file import LOGIN_CONFIG, kafka_opts_jaas_file, read_login_module
-from ktui._adapters.authentication.property_aliases import JAVA_NAMES, with_java_names
-from ktui._adapters.authentication.property_values import PropertyValues
-from ktui._adapters.authentication.security import (
+from ktui.adapters.authentication.jaas import LoginModule, format_jaas, parse_jaas
+from ktui.adapters.authentication.jaas_file import LOGIN_CONFIG, kafka_opts_jaas_file, read_login_module
+from ktui.adapters.authentication.property_aliases import JAVA_NAMES, with_java_names
+from ktui.adapters.authentication.property_values import PropertyValues
+from ktui.adapters.authentication.security import (
     AwsLogin,
     KerberosLogin,
     Mechanism,
@@ -29,16 +29,16 @@ from ktui._adapters.authentication.security import (
     SecurityProtocol,
     TlsSettings,
 )
-from ktui._adapters.authentication.ssl_properties import parse_tls_settings, reload_tls_settings
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.common.extras import requires_extra
-from ktui._adapters.common.java_properties import (
+from ktui.adapters.authentication.ssl_properties import parse_tls_settings, reload_tls_settings
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.common.extras import requires_extra
+from ktui.adapters.common.java_properties import (
     PropertyEntry,
     parse_properties,
     read_properties,
     read_properties_variants,
 )
-from ktui._adapters.common.secret import Secret
+from ktui.adapters.common.secret import Secret
 
 _JAAS: Final = "sasl.jaas.config"
 _MECHANISM: Final = "sasl.mechanism"

@@ -11,9 +11,9 @@ from collections.abc import Mapping
 from pathlib import Path
 from typing import Final
 
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.common.java_properties import PropertyEntry, read_properties
-from ktui._adapters.common.text_files import read_text
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.common.java_properties import PropertyEntry, read_properties
+from ktui.adapters.common.text_files import read_text
 
 PROVIDERS: Final = "config.providers"
 PLACEHOLDER: Final = re.compile(r"\$\{(?P<alias>[\w.-]++):(?:(?P<path>[^{}:]*+):)?(?P<key>[^{}]*+)\}")

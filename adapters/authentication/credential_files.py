@@ -8,7 +8,7 @@ import urllib.parse
 from pathlib import Path
 from typing import Final
 
-from ktui._adapters.authentication.security import KerberosLogin, OAuthLogin, Security
+from ktui.adapters.authentication.security import KerberosLogin, OAuthLogin, Security
 
 _KEYTAB_TYPE: Final = re.compile("^(WR)?FILE:", re.IGNORECASE)
 _MAX_BYTES: Final = 16 << 20

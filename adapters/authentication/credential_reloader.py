@@ -8,15 +8,15 @@ from dataclasses import replace
 from functools import partial
 from typing import Final
 
-from ktui._adapters.authentication.credential_files import credential_file_digest
-from ktui._adapters.authentication.security import PasswordLogin, Security
-from ktui._adapters.common import daemon_thread
-from ktui._adapters.common.concurrency import shielded
-from ktui._adapters.common.login_backoff import Clock
+from ktui.adapters.authentication.credential_files import credential_file_digest
+from ktui.adapters.authentication.security import PasswordLogin, Security
+from ktui.adapters.common import daemon_thread
+from ktui.adapters.common.concurrency import shielded
+from ktui.adapters.common.login_backoff import Clock
 
 RELOAD_INTERVAL_S: Final = 5.0
 """The minimum time between two reloads."""
-log = logging.getLogger("ktui.adapters.authentication.credential_reloader")
+log = logging.getLogger(__name__)
 
 
 class CredentialReloader:

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from typing import Final
 
-from ktui._frozen import frozen
+from ktui.frozen import frozen
 
 INTEGER: Final = 0x02
 OCTET_STRING: Final = 0x04

@@ -6,9 +6,9 @@ import re
 from collections.abc import Mapping
 from typing import Final
 
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.common.text_files import typographic_quote_message
-from ktui._frozen import frozen
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.common.text_files import typographic_quote_message
+from ktui.frozen import frozen
 
 _FLAGS: Final = frozenset({"required", "requisite", "sufficient", "optional"})
 _TOKEN: Final = re.compile(

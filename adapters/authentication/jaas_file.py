@@ -8,9 +8,9 @@ from collections.abc import Mapping, Sequence
 from typing import Final
 from urllib.parse import unquote
 
-from ktui._adapters.authentication.jaas import LoginModule, parse_jaas
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.common.text_files import read_text, strip_comments
+from ktui.adapters.authentication.jaas import LoginModule, parse_jaas
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.common.text_files import read_text, strip_comments
 
 LOGIN_CONFIG: Final = "java.security.auth.login.config"
 _QUOTED: Final = r""""(?>[^"\\]|\\.)*+"|'(?>[^'\\]|\\.)*+'"""

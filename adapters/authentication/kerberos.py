@@ -7,12 +7,12 @@ from collections.abc import Generator
 from functools import partial
 from typing import Any, Final
 
-from ktui._adapters.authentication.credential_files import keytab_path
-from ktui._adapters.authentication.keytab_tickets import KeytabTickets
-from ktui._adapters.authentication.oauth import TokenError, TokenRejectedError
-from ktui._adapters.authentication.security import KerberosLogin
-from ktui._adapters.common import daemon_thread
-from ktui._adapters.common.errors import FailureKind
+from ktui.adapters.authentication.credential_files import keytab_path
+from ktui.adapters.authentication.keytab_tickets import KeytabTickets
+from ktui.adapters.authentication.oauth import TokenError, TokenRejectedError
+from ktui.adapters.authentication.security import KerberosLogin
+from ktui.adapters.common import daemon_thread
+from ktui.adapters.common.errors import FailureKind
 
 _CAUSE: Final = re.compile(r"Minor \(\d+\): (?P<cause>.+)", re.DOTALL)
 _KEYTAB_REJECTED: Final = re.compile("preauthentication|revoked|password", re.IGNORECASE)

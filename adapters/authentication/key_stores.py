@@ -14,13 +14,13 @@ from enum import Enum, auto
 from pathlib import Path
 from typing import Final
 
-from ktui._adapters.authentication.certificate_validity import parse_validity
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.common.password_hints import describe_stray_whitespace
-from ktui._adapters.common.secret import Secret
-from ktui._adapters.common.suggestions import unbroken
-from ktui._adapters.common.text_files import decode_text_file, read_bytes
-from ktui._frozen import frozen
+from ktui.adapters.authentication.certificate_validity import parse_validity
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.common.password_hints import describe_stray_whitespace
+from ktui.adapters.common.secret import Secret
+from ktui.adapters.common.suggestions import unbroken
+from ktui.adapters.common.text_files import decode_text_file, read_bytes
+from ktui.frozen import frozen
 
 _MAX_STORE_BYTES: Final = 16 << 20
 _PEM_BLOCK: Final = re.compile(r"-{5}BEGIN ([A-Z0-9 ]+)-{5}(.*?)-{5}END \1-{5}", re.DOTALL)
@@ -134,8 +134,8 @@ def _read_ca_directory(directory: Path, what: str, options: StoreOptions) -> Loa
 
 def _read_java_store(data: bytes, subject: str, role: StorePurpose, options: StoreOptions) -> LoadedStore:
     """Decode a JKS or PKCS12 store. Raises ConfigError, whose message starts with `subject`."""
-    from ktui._adapters.authentication.java_stores.model import KeyPasswordError, PasswordError, StoreError
-    from ktui._adapters.authentication.java_stores.reader import client_key, trusted_certificates
+    from ktui.adapters.authentication.java_stores.model import KeyPasswordError, PasswordError, StoreError
+    from ktui.adapters.authentication.java_stores.reader import client_key, trusted_certificates
 
     password, setting = options.read_password(), f"{options.prefix}.password"
     try:

@@ -14,10 +14,10 @@ import time
 from collections.abc import Callable
 from typing import Final
 
-from ktui._adapters.authentication.credential_files import file_digest
-from ktui._adapters.authentication.oauth import TokenError, TokenRejectedError
-from ktui._adapters.common.errors import FailureKind
-from ktui._adapters.common.login_backoff import Clock
+from ktui.adapters.authentication.credential_files import file_digest
+from ktui.adapters.authentication.oauth import TokenError, TokenRejectedError
+from ktui.adapters.common.errors import FailureKind
+from ktui.adapters.common.login_backoff import Clock
 
 _REFRESH_FRACTION: Final = 0.8
 """The share of a ticket's lifetime after which it is replaced, as in Java's client."""
@@ -26,7 +26,7 @@ _RETRY_S: Final = 10.0
 _EXPIRY_MARGIN_S: Final = 1.0
 """libkrb5 rounds lifetimes to seconds."""
 _CACHE_NAMES: Final = map("MEMORY:ktui-{}".format, itertools.count())
-log = logging.getLogger("ktui.adapters.authentication.keytab_tickets")
+log = logging.getLogger(__name__)
 
 
 class KeytabTickets:

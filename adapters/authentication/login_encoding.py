@@ -7,8 +7,8 @@ from collections.abc import Awaitable, Callable
 from dataclasses import replace
 from typing import Protocol, TypeVar
 
-from ktui._adapters.authentication.security import PasswordLogin, Security
-from ktui._adapters.common.errors import AuthenticationBackoffError, AuthenticationError
+from ktui.adapters.authentication.security import PasswordLogin, Security
+from ktui.adapters.common.errors import AuthenticationBackoffError, AuthenticationError
 
 T = TypeVar("T")
 

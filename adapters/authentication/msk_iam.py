@@ -10,9 +10,9 @@ import re
 import time
 from typing import Final
 
-from ktui._adapters.authentication.oauth import FetchedToken, TokenError
-from ktui._adapters.authentication.security import AwsLogin
-from ktui._adapters.common.secret import Secret
+from ktui.adapters.authentication.oauth import FetchedToken, TokenError
+from ktui.adapters.authentication.security import AwsLogin
+from ktui.adapters.common.secret import Secret
 
 _REGION: Final = re.compile(r"\.kafka(?:-serverless)?\.([a-z0-9-]+)\.amazonaws\.com(?:\.cn)?\Z")
 _REGION_VARIABLES: Final = ("AWS_REGION", "AWS_DEFAULT_REGION")

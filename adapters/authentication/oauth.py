@@ -7,9 +7,9 @@ import json
 from collections.abc import Awaitable, Callable
 from datetime import UTC, datetime
 
-from ktui._adapters.authentication.security import OAuthLogin
-from ktui._adapters.common.errors import FailureKind
-from ktui._adapters.common.secret import Secret
+from ktui.adapters.authentication.security import OAuthLogin
+from ktui.adapters.common.errors import FailureKind
+from ktui.adapters.common.secret import Secret
 
 FetchedToken = tuple[Secret, float]
 """A token and its lifetime in seconds."""

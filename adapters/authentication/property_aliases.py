@@ -7,12 +7,12 @@ from collections.abc import Callable, Mapping
 from dataclasses import replace
 from typing import Final
 
-from ktui._adapters.authentication.config_providers import ConfigProviders
-from ktui._adapters.authentication.file_formats import is_server_config, misread_reason
-from ktui._adapters.authentication.jaas import LoginModule, format_jaas
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.common.java_properties import PropertyEntry, java_trim, normalize_key
-from ktui._adapters.common.text_files import read_text
+from ktui.adapters.authentication.config_providers import ConfigProviders
+from ktui.adapters.authentication.file_formats import is_server_config, misread_reason
+from ktui.adapters.authentication.jaas import LoginModule, format_jaas
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.common.java_properties import PropertyEntry, java_trim, normalize_key
+from ktui.adapters.common.text_files import read_text
 
 JAVA_NAMES: Final = {
     "sasl.mechanisms": "sasl.mechanism",

@@ -7,9 +7,9 @@ from collections.abc import Mapping
 from enum import StrEnum
 from typing import Final, NamedTuple
 
-from ktui._adapters.authentication.property_aliases import FILE_PROPERTIES, JAVA_NAMES
-from ktui._adapters.authentication.tls_restrictions import parse_restrictions
-from ktui._adapters.common.java_properties import PropertyEntry, normalize_key
+from ktui.adapters.authentication.property_aliases import FILE_PROPERTIES, JAVA_NAMES
+from ktui.adapters.authentication.tls_restrictions import parse_restrictions
+from ktui.adapters.common.java_properties import PropertyEntry, normalize_key
 
 
 class Use(StrEnum):

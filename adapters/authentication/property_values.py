@@ -8,10 +8,10 @@ from enum import StrEnum
 from pathlib import Path
 from typing import TypeVar
 
-from ktui._adapters.authentication.config_providers import ConfigProviders, UnsupportedProviderError
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.common.java_properties import PropertyEntry, java_trim, normalize_key, normalize_value
-from ktui._adapters.common.text_files import read_text
+from ktui.adapters.authentication.config_providers import ConfigProviders, UnsupportedProviderError
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.common.java_properties import PropertyEntry, java_trim, normalize_key, normalize_value
+from ktui.adapters.common.text_files import read_text
 
 E = TypeVar("E", bound=StrEnum)
 

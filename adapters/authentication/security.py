@@ -7,13 +7,13 @@ from dataclasses import field, replace
 from enum import StrEnum
 from typing import TYPE_CHECKING, Final
 
-from ktui._adapters.common.secret import Secret
-from ktui._adapters.tunnels.tunnel import Tunnel
-from ktui._frozen import frozen
+from ktui.adapters.common.secret import Secret
+from ktui.adapters.tunnels.tunnel import Tunnel
+from ktui.frozen import frozen
 
 if TYPE_CHECKING:
-    from ktui._adapters.authentication.property_uses import PropertyUse
-    from ktui._adapters.authentication.tls_restrictions import TlsRestrictions
+    from ktui.adapters.authentication.property_uses import PropertyUse
+    from ktui.adapters.authentication.tls_restrictions import TlsRestrictions
 
 
 class SecurityProtocol(StrEnum):

@@ -14,22 +14,22 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Final
 
-from ktui._adapters.authentication.client_properties import login_module_name, security_from_properties
-from ktui._adapters.authentication.config_providers import PROVIDERS
-from ktui._adapters.authentication.file_formats import is_server_config
-from ktui._adapters.authentication.jaas import LoginModule, format_jaas
-from ktui._adapters.authentication.jaas_file import (
+from ktui.adapters.authentication.client_properties import login_module_name, security_from_properties
+from ktui.adapters.authentication.config_providers import PROVIDERS
+from ktui.adapters.authentication.file_formats import is_server_config
+from ktui.adapters.authentication.jaas import LoginModule, format_jaas
+from ktui.adapters.authentication.jaas_file import (
     LOGIN_CONFIG,
     kafka_opts_jaas_file,
     read_login_module,
     system_properties,
 )
-from ktui._adapters.authentication.key_stores import StorePasswordError
-from ktui._adapters.authentication.property_values import PropertyValues
-from ktui._adapters.authentication.security import Security, SecurityProtocol
-from ktui._adapters.common.addresses import Address, parse_addresses, split_addresses
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.common.java_properties import (
+from ktui.adapters.authentication.key_stores import StorePasswordError
+from ktui.adapters.authentication.property_values import PropertyValues
+from ktui.adapters.authentication.security import Security, SecurityProtocol
+from ktui.adapters.common.addresses import Address, parse_addresses, split_addresses
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.common.java_properties import (
     PropertyEntry,
     normalize_key,
     read_properties,

@@ -5,7 +5,7 @@ from __future__ import annotations
 from functools import partial
 from typing import Final
 
-from ktui._adapters.authentication.key_stores import (
+from ktui.adapters.authentication.key_stores import (
     LoadedStore,
     StoreOptions,
     StorePurpose,
@@ -13,11 +13,11 @@ from ktui._adapters.authentication.key_stores import (
     read_store,
     validate_pem,
 )
-from ktui._adapters.authentication.property_aliases import SYSTEM_CAS
-from ktui._adapters.authentication.property_values import PropertyValues
-from ktui._adapters.authentication.security import TlsSettings
-from ktui._adapters.authentication.tls_restrictions import parse_restrictions
-from ktui._adapters.common.secret import Secret
+from ktui.adapters.authentication.property_aliases import SYSTEM_CAS
+from ktui.adapters.authentication.property_values import PropertyValues
+from ktui.adapters.authentication.security import TlsSettings
+from ktui.adapters.authentication.tls_restrictions import parse_restrictions
+from ktui.adapters.common.secret import Secret
 
 _HOST_CHECK: Final = "ssl.endpoint.identification.algorithm"
 _CHAIN: Final = "ssl.keystore.certificate.chain"

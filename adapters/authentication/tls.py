@@ -9,10 +9,10 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
-from ktui._adapters.authentication.ciphers import encrypt_private_key
-from ktui._adapters.authentication.security import TlsSettings
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.common.secret import Secret
+from ktui.adapters.authentication.ciphers import encrypt_private_key
+from ktui.adapters.authentication.security import TlsSettings
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.common.secret import Secret
 
 _MFD_CLOEXEC = 1
 _DESCRIPTORS = Path("/proc/self/fd")

@@ -9,15 +9,15 @@ from collections.abc import Callable
 from contextlib import suppress
 from functools import partial
 
-from ktui._adapters.authentication.credential_reloader import RELOAD_INTERVAL_S
-from ktui._adapters.authentication.security import Security, TlsSettings
-from ktui._adapters.authentication.tls import create_ssl_context
-from ktui._adapters.common import daemon_thread
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.common.login_backoff import Clock
+from ktui.adapters.authentication.credential_reloader import RELOAD_INTERVAL_S
+from ktui.adapters.authentication.security import Security, TlsSettings
+from ktui.adapters.authentication.tls import create_ssl_context
+from ktui.adapters.common import daemon_thread
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.common.login_backoff import Clock
 
 _Loaded = tuple[TlsSettings, ssl.SSLContext]
-log = logging.getLogger("ktui.adapters.authentication.tls_reloader")
+log = logging.getLogger(__name__)
 
 
 class TlsReloader:

@@ -8,7 +8,7 @@ from collections.abc import Callable, Sequence
 from pathlib import Path
 from typing import Final, NamedTuple
 
-from ktui._adapters.common.errors import ConfigError
+from ktui.adapters.common.errors import ConfigError
 
 _PROTOCOLS: Final = "ssl.enabled.protocols"
 _CIPHERS: Final = "ssl.cipher.suites"

@@ -16,22 +16,22 @@ import urllib.request
 from collections.abc import Callable
 from typing import Final
 
-from ktui._adapters.authentication.credential_files import token_path
-from ktui._adapters.authentication.oauth import (
+from ktui.adapters.authentication.credential_files import token_path
+from ktui.adapters.authentication.oauth import (
     FetchedToken,
     TokenError,
     TokenRejectedError,
     redacted_token_url,
     token_expiry,
 )
-from ktui._adapters.authentication.security import OAuthLogin, TlsSettings
-from ktui._adapters.authentication.tls import create_https_context
-from ktui._adapters.common.errors import ConfigError, FailureKind
-from ktui._adapters.common.secret import Secret
-from ktui._adapters.common.text_files import read_text
-from ktui._adapters.tunnels.http_responses import describe_wait, rate_limit_for
-from ktui._adapters.tunnels.tunnel import Tunnel
-from ktui._adapters.tunnels.web import NoRedirects, create_opener
+from ktui.adapters.authentication.security import OAuthLogin, TlsSettings
+from ktui.adapters.authentication.tls import create_https_context
+from ktui.adapters.common.errors import ConfigError, FailureKind
+from ktui.adapters.common.secret import Secret
+from ktui.adapters.common.text_files import read_text
+from ktui.adapters.tunnels.http_responses import describe_wait, rate_limit_for
+from ktui.adapters.tunnels.tunnel import Tunnel
+from ktui.adapters.tunnels.web import NoRedirects, create_opener
 
 _TIMEOUT_S: Final = 10.0
 _THROTTLE_LIMIT_S: Final = 5.0

@@ -9,19 +9,19 @@ from datetime import UTC, datetime
 from functools import partial
 from typing import Final
 
-from ktui._adapters.authentication.msk_iam import generate_msk_token
-from ktui._adapters.authentication.oauth import (
+from ktui.adapters.authentication.msk_iam import generate_msk_token
+from ktui.adapters.authentication.oauth import (
     FetchedToken,
     TokenError,
     TokenRejectedError,
     redacted_token_url,
     token_expiry,
 )
-from ktui._adapters.authentication.security import AwsLogin, OAuthLogin, Security, TlsSettings
-from ktui._adapters.common import daemon_thread
-from ktui._adapters.common.concurrency import shielded
-from ktui._adapters.common.secret import Secret
-from ktui._adapters.tunnels.tunnel import Tunnel
+from ktui.adapters.authentication.security import AwsLogin, OAuthLogin, Security, TlsSettings
+from ktui.adapters.common import daemon_thread
+from ktui.adapters.common.concurrency import shielded
+from ktui.adapters.common.secret import Secret
+from ktui.adapters.tunnels.tunnel import Tunnel
 
 _CACHED_FRACTION: Final = 0.8
 _FALLBACK_FRACTION: Final = 0.98
@@ -165,7 +165,7 @@ class TokenSource:
     def _fetch(self, host: str) -> FetchedToken:
         """Fetch a new token from the OAuth endpoint or from AWS. This blocks."""
         if isinstance(self._login, OAuthLogin):
-            from ktui._adapters.authentication.token_endpoint import (
+            from ktui.adapters.authentication.token_endpoint import (
                 fetch_oauth_token,  # This loads the HTTP stack.
             )
 

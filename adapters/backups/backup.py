@@ -12,32 +12,32 @@ from dataclasses import field
 from pathlib import Path
 from typing import Final, TypeVar
 
-from ktui._adapters.backups.active_groups import active_group_notes
-from ktui._adapters.backups.download import Download, reject_masked
-from ktui._adapters.backups.file_end import FileEnd
-from ktui._adapters.backups.file_format import FORMAT_VERSION, SUFFIX, Header, PartitionRange, Trailer
-from ktui._adapters.backups.file_writer import RESERVED_BYTES, BackupWriter
-from ktui._adapters.backups.first_records import was_replaced
-from ktui._adapters.backups.group_offsets import TopicGroups, read_topic_groups
-from ktui._adapters.backups.unread_bytes import SizeCheck
-from ktui._adapters.backups.verification import Progress
-from ktui._adapters.client.client import KafkaClient, all_values
-from ktui._adapters.client.protocol.topic_settings import topic_settings
-from ktui._adapters.client.reader import PartitionReader
-from ktui._adapters.client.requests.config_values import ConfigSource
-from ktui._adapters.client.retries import RetryPolicy
-from ktui._adapters.client.time_lookup.lookup import TimeLookup
-from ktui._adapters.client.time_lookup.results import InconclusiveLookupError, KnownResult, offset_or_end
-from ktui._adapters.client.types import OffsetSpec, TopicDescription, TopicPartition
-from ktui._adapters.cluster.topic_ids import topic_id_text
-from ktui._adapters.cluster.topic_names import is_internal_name
-from ktui._adapters.common.errors import AdapterError, AuthorizationError, ConfigError, GuardError
-from ktui._adapters.common.formats import counted, format_size
-from ktui._adapters.common.masking import MaskRule
-from ktui._adapters.dlq.masks import DeadLetterMasks
-from ktui._adapters.parsing.timestamps import iso_utc
-from ktui._adapters.records.reading.budget import BandwidthLimiter
-from ktui._frozen import frozen
+from ktui.adapters.backups.active_groups import active_group_notes
+from ktui.adapters.backups.download import Download, reject_masked
+from ktui.adapters.backups.file_end import FileEnd
+from ktui.adapters.backups.file_format import FORMAT_VERSION, SUFFIX, Header, PartitionRange, Trailer
+from ktui.adapters.backups.file_writer import RESERVED_BYTES, BackupWriter
+from ktui.adapters.backups.first_records import was_replaced
+from ktui.adapters.backups.group_offsets import TopicGroups, read_topic_groups
+from ktui.adapters.backups.unread_bytes import SizeCheck
+from ktui.adapters.backups.verification import Progress
+from ktui.adapters.client.client import KafkaClient, all_values
+from ktui.adapters.client.protocol.topic_settings import topic_settings
+from ktui.adapters.client.reader import PartitionReader
+from ktui.adapters.client.requests.config_values import ConfigSource
+from ktui.adapters.client.retries import RetryPolicy
+from ktui.adapters.client.time_lookup.lookup import TimeLookup
+from ktui.adapters.client.time_lookup.results import InconclusiveLookupError, KnownResult, offset_or_end
+from ktui.adapters.client.types import OffsetSpec, TopicDescription, TopicPartition
+from ktui.adapters.cluster.topic_ids import topic_id_text
+from ktui.adapters.cluster.topic_names import is_internal_name
+from ktui.adapters.common.errors import AdapterError, AuthorizationError, ConfigError, GuardError
+from ktui.adapters.common.formats import counted, format_size
+from ktui.adapters.common.masking import MaskRule
+from ktui.adapters.dlq.masks import DeadLetterMasks
+from ktui.adapters.parsing.timestamps import iso_utc
+from ktui.adapters.records.reading.budget import BandwidthLimiter
+from ktui.frozen import frozen
 
 T = TypeVar("T")
 FAILOVER_TIMEOUTS: Final = 6

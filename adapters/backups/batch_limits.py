@@ -5,13 +5,13 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Final
 
-from ktui._adapters.backups.file_format import to_bytes, to_headers
-from ktui._adapters.backups.retention import config_limit
-from ktui._adapters.backups.verification import VerifiedBackup
-from ktui._adapters.client.batches.builder import BATCH_HEADER_BYTES, NO_PRODUCER_ID, BatchBuilder
-from ktui._adapters.client.protocol.compression import GZIP, LZ4, SNAPPY, ZSTD, size_on_broker
-from ktui._adapters.records.writing.new_records import NewRecord
-from ktui._adapters.records.writing.record_sizes import batch_size
+from ktui.adapters.backups.file_format import to_bytes, to_headers
+from ktui.adapters.backups.retention import config_limit
+from ktui.adapters.backups.verification import VerifiedBackup
+from ktui.adapters.client.batches.builder import BATCH_HEADER_BYTES, NO_PRODUCER_ID, BatchBuilder
+from ktui.adapters.client.protocol.compression import GZIP, LZ4, SNAPPY, ZSTD, size_on_broker
+from ktui.adapters.records.writing.new_records import NewRecord
+from ktui.adapters.records.writing.record_sizes import batch_size
 
 _LIMIT_KEYS: Final = ("max.message.bytes", "segment.bytes")
 _CODECS: Final = {"gzip": GZIP, "snappy": SNAPPY, "lz4": LZ4, "zstd": ZSTD}

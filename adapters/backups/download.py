@@ -7,19 +7,19 @@ from collections import Counter, deque
 from collections.abc import Mapping, Sequence
 from typing import Final
 
-from ktui._adapters.backups.file_format import Gap, PartitionRange, Trailer
-from ktui._adapters.backups.file_writer import BackupWriter
-from ktui._adapters.backups.first_records import RecordMark
-from ktui._adapters.backups.verification import Progress
-from ktui._adapters.client.batches.compiled_reader import iter_record_chunks
-from ktui._adapters.client.batches.record_batch import RecordBatch
-from ktui._adapters.client.fetching.account import account_for_offsets
-from ktui._adapters.client.fetching.failures import TRUNCATED_SEGMENT_HINT
-from ktui._adapters.client.fetching.record_set import offsets_of, overlap
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.client.reader import OffsetOutOfRangeError, PartitionReader, RecordSet
-from ktui._adapters.common.decoded_text import RecordPart
-from ktui._adapters.common.errors import (
+from ktui.adapters.backups.file_format import Gap, PartitionRange, Trailer
+from ktui.adapters.backups.file_writer import BackupWriter
+from ktui.adapters.backups.first_records import RecordMark
+from ktui.adapters.backups.verification import Progress
+from ktui.adapters.client.batches.compiled_reader import iter_record_chunks
+from ktui.adapters.client.batches.record_batch import RecordBatch
+from ktui.adapters.client.fetching.account import account_for_offsets
+from ktui.adapters.client.fetching.failures import TRUNCATED_SEGMENT_HINT
+from ktui.adapters.client.fetching.record_set import offsets_of, overlap
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.reader import OffsetOutOfRangeError, PartitionReader, RecordSet
+from ktui.adapters.common.decoded_text import RecordPart
+from ktui.adapters.common.errors import (
     AdapterError,
     ConnectionLostError,
     GuardError,
@@ -27,9 +27,9 @@ from ktui._adapters.common.errors import (
     ProtocolError,
     RequestError,
 )
-from ktui._adapters.common.masking import Masks
-from ktui._adapters.common.offset_account import OffsetAccount
-from ktui._adapters.records.reading.budget import BandwidthLimiter
+from ktui.adapters.common.masking import Masks
+from ktui.adapters.common.offset_account import OffsetAccount
+from ktui.adapters.records.reading.budget import BandwidthLimiter
 
 _PARTITIONS_PER_FETCH: Final = 16
 _PARTITION_BYTES: Final = 1 << 20

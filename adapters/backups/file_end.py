@@ -8,11 +8,11 @@ from pathlib import Path
 
 from msgspec import json
 
-from ktui._adapters.backups.file_format import MAX_LINE_BYTES, TRAILER_END, LastLine, Trailer
-from ktui._adapters.backups.gzip_writer import GzipState
-from ktui._adapters.common.errors import NotSupportedError
-from ktui._adapters.common.formats import format_limit
-from ktui._frozen import frozen
+from ktui.adapters.backups.file_format import MAX_LINE_BYTES, TRAILER_END, LastLine, Trailer
+from ktui.adapters.backups.gzip_writer import GzipState
+from ktui.adapters.common.errors import NotSupportedError
+from ktui.adapters.common.formats import format_limit
+from ktui.frozen import frozen
 
 
 @frozen(eq=False)

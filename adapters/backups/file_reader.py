@@ -12,11 +12,11 @@ from typing import Final, NamedTuple
 
 from msgspec import json
 
-from ktui._adapters.backups.file_format import MAX_LINE_BYTES, TRAILER_START, StoredRecord
-from ktui._adapters.backups.gzip_reader import open_gzip
-from ktui._adapters.backups.resaved_files import with_original_line_ends
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.common.formats import format_limit
+from ktui.adapters.backups.file_format import MAX_LINE_BYTES, TRAILER_START, StoredRecord
+from ktui.adapters.backups.gzip_reader import open_gzip
+from ktui.adapters.backups.resaved_files import with_original_line_ends
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.common.formats import format_limit
 
 _BLOCK_BYTES: Final = 2 << 20
 _GZIP_MAGIC: Final = b"\x1f\x8b"

@@ -14,8 +14,8 @@ from typing import Final
 
 from msgspec import json, structs
 
-from ktui._adapters.backups.file_end import FileEnd
-from ktui._adapters.backups.file_format import (
+from ktui.adapters.backups.file_end import FileEnd
+from ktui.adapters.backups.file_format import (
     MAX_LINE_BYTES,
     NO_TIMESTAMP,
     Binary,
@@ -24,12 +24,12 @@ from ktui._adapters.backups.file_format import (
     Trailer,
     to_stored,
 )
-from ktui._adapters.backups.gzip_writer import GzipWriter
-from ktui._adapters.client.batches.compiled_reader import RawRecord
-from ktui._adapters.common.atomic_file import rename_to_new
-from ktui._adapters.common.errors import NotSupportedError
-from ktui._adapters.common.formats import format_limit
-from ktui._adapters.common.partial_files import PartialFile
+from ktui.adapters.backups.gzip_writer import GzipWriter
+from ktui.adapters.client.batches.compiled_reader import RawRecord
+from ktui.adapters.common.atomic_file import rename_to_new
+from ktui.adapters.common.errors import NotSupportedError
+from ktui.adapters.common.formats import format_limit
+from ktui.adapters.common.partial_files import PartialFile
 
 RESERVED_BYTES: Final = 64 << 20
 """The space that a backup leaves free, because a broker may share the disk."""

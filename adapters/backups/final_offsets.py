@@ -6,10 +6,10 @@ import asyncio
 
 from msgspec import structs
 
-from ktui._adapters.backups.active_groups import ACTIVE_GROUPS, active_group_notes
-from ktui._adapters.backups.backup import BackupResult
-from ktui._adapters.backups.file_format import Trailer
-from ktui._adapters.backups.group_offsets import TopicGroups
+from ktui.adapters.backups.active_groups import ACTIVE_GROUPS, active_group_notes
+from ktui.adapters.backups.backup import BackupResult
+from ktui.adapters.backups.file_format import Trailer
+from ktui.adapters.backups.group_offsets import TopicGroups
 
 
 async def save_final_offsets(result: BackupResult, groups: TopicGroups) -> Trailer:

@@ -6,8 +6,8 @@ import asyncio
 from collections.abc import Mapping
 from typing import NamedTuple
 
-from ktui._adapters.client.batches.compiled_reader import RawRecord, iter_record_chunks
-from ktui._adapters.client.reader import OffsetOutOfRangeError, PartitionReader, RecordSet
+from ktui.adapters.client.batches.compiled_reader import RawRecord, iter_record_chunks
+from ktui.adapters.client.reader import OffsetOutOfRangeError, PartitionReader, RecordSet
 
 
 class RecordMark(NamedTuple):

@@ -6,16 +6,16 @@ from dataclasses import dataclass, field
 from functools import partial
 from typing import Final
 
-from ktui._adapters.client.client import KafkaClient
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.connections.link import Link
-from ktui._adapters.client.types import TopicDescription
-from ktui._adapters.common.concurrency import gather_all
-from ktui._adapters.common.errors import AdapterError
-from ktui._adapters.groups.coverage import read_coverage
-from ktui._adapters.groups.model import GroupType
-from ktui._adapters.groups.reading import GROUPS_PER_REQUEST, batches, fetch_group_offsets
-from ktui._adapters.groups.requests.list_groups import list_groups
+from ktui.adapters.client.client import KafkaClient
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.types import TopicDescription
+from ktui.adapters.common.concurrency import gather_all
+from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.groups.coverage import read_coverage
+from ktui.adapters.groups.model import GroupType
+from ktui.adapters.groups.reading import GROUPS_PER_REQUEST, batches, fetch_group_offsets
+from ktui.adapters.groups.requests.list_groups import list_groups
 
 _IDLE_STATES: Final = (None, "Empty", "Dead")
 

@@ -8,7 +8,7 @@ from itertools import chain, count
 from pathlib import Path
 from typing import Final
 
-from ktui._adapters.backups.file_format import TRAILER_END, TRAILER_START
+from ktui.adapters.backups.file_format import TRAILER_END, TRAILER_START
 
 _REPAIRS: Final = (
     (0, b"\x1f\x8b", "was compressed with gzip twice", "gzip -dc < {file} > {result}.jsonl.gz"),

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-from ktui._adapters.client.protocol.topic_settings import topic_settings
-from ktui._adapters.cluster.topics import TopicSettings
+from ktui.adapters.client.protocol.topic_settings import topic_settings
+from ktui.adapters.cluster.topics import TopicSettings
 
 
 def cleanup_policies(configs: Mapping[str, str]) -> frozenset[str]:

@@ -6,20 +6,20 @@ from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from typing import Final
 
-from ktui._adapters.backups.file_format import Gap, PartitionRange
-from ktui._adapters.client.client import KafkaClient, known_values
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.connections.link import Link
-from ktui._adapters.client.leaders import LeaderMap
-from ktui._adapters.client.protocol.error_codes import ThrottledError
-from ktui._adapters.client.reader import PartitionReader
-from ktui._adapters.client.requests.log_dirs import describe_log_dirs
-from ktui._adapters.client.types import TopicDescription, TopicPartition
-from ktui._adapters.cluster.compatible import KAFKA_COMPATIBLE
-from ktui._adapters.common.errors import AdapterError, NoResponseError
-from ktui._adapters.common.formats import format_size
-from ktui._adapters.polling.releases import infer_release
-from ktui._adapters.records.reading.budget import BandwidthLimiter
+from ktui.adapters.backups.file_format import Gap, PartitionRange
+from ktui.adapters.client.client import KafkaClient, known_values
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.leaders import LeaderMap
+from ktui.adapters.client.protocol.error_codes import ThrottledError
+from ktui.adapters.client.reader import PartitionReader
+from ktui.adapters.client.requests.log_dirs import describe_log_dirs
+from ktui.adapters.client.types import TopicDescription, TopicPartition
+from ktui.adapters.cluster.compatible import KAFKA_COMPATIBLE
+from ktui.adapters.common.errors import AdapterError, NoResponseError
+from ktui.adapters.common.formats import format_size
+from ktui.adapters.polling.releases import infer_release
+from ktui.adapters.records.reading.budget import BandwidthLimiter
 
 _FETCH_BYTES: Final = 1 << 20
 

@@ -8,13 +8,13 @@ from collections.abc import Mapping, Sequence
 from itertools import zip_longest
 from typing import Final, NamedTuple
 
-from ktui._adapters.backups.batch_limits import batch_limits
-from ktui._adapters.backups.file_format import NO_TIMESTAMP, to_bytes, to_headers
-from ktui._adapters.backups.verification import Progress, VerifiedBackup
-from ktui._adapters.client.batches.builder import BatchBuilder
-from ktui._adapters.client.producer import Producer, ProducerBatch
-from ktui._adapters.client.types import TopicDescription
-from ktui._adapters.common.errors import AdapterError
+from ktui.adapters.backups.batch_limits import batch_limits
+from ktui.adapters.backups.file_format import NO_TIMESTAMP, to_bytes, to_headers
+from ktui.adapters.backups.verification import Progress, VerifiedBackup
+from ktui.adapters.client.batches.builder import BatchBuilder
+from ktui.adapters.client.producer import Producer, ProducerBatch
+from ktui.adapters.client.types import TopicDescription
+from ktui.adapters.common.errors import AdapterError
 
 _BATCH_BYTES: Final = 512 << 10
 _FILL_RATIO: Final = 0.9

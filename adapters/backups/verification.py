@@ -13,7 +13,7 @@ from typing import Final, TypeAlias
 from crc32c import crc32c
 from msgspec import DecodeError, json, structs
 
-from ktui._adapters.backups.file_format import (
+from ktui.adapters.backups.file_format import (
     FORMAT_VERSION,
     TRAILER_END,
     Header,
@@ -23,13 +23,13 @@ from ktui._adapters.backups.file_format import (
     Version,
     to_bytes,
 )
-from ktui._adapters.backups.file_reader import Block, DamagedBackupError, FileStamp, file_stamp, read_blocks
-from ktui._adapters.backups.resaved_files import repair_advice
-from ktui._adapters.backups.retention import retention_limit
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.common.schema_ids import ID_HEADERS, MAGIC, has_schema_prefix
-from ktui._adapters.records.decoding.formats import read_scalar
-from ktui._frozen import frozen
+from ktui.adapters.backups.file_reader import Block, DamagedBackupError, FileStamp, file_stamp, read_blocks
+from ktui.adapters.backups.resaved_files import repair_advice
+from ktui.adapters.backups.retention import retention_limit
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.common.schema_ids import ID_HEADERS, MAGIC, has_schema_prefix
+from ktui.adapters.records.decoding.formats import read_scalar
+from ktui.frozen import frozen
 
 Progress: TypeAlias = Callable[[int, int], None]
 """A callback that receives the amount of work that is done, and the total."""

@@ -20,10 +20,10 @@ from uuid import uuid4
 
 import platformdirs
 
-from ktui._adapters.changes.change import ChangeSubject
-from ktui._adapters.changes.guard import GuardName
-from ktui._adapters.common.errors import GuardError
-from ktui._frozen import frozen
+from ktui.adapters.changes.change import ChangeSubject
+from ktui.adapters.changes.guard import GuardName
+from ktui.adapters.common.errors import GuardError
+from ktui.frozen import frozen
 
 _FILE_MODE: Final = 0o600
 _DIRECTORY_MODE: Final = 0o700

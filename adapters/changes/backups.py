@@ -10,7 +10,7 @@ from functools import partial
 from pathlib import Path
 from typing import Final
 
-from ktui._adapters.backups.backup import (
+from ktui.adapters.backups.backup import (
     BackupOptions,
     BackupResult,
     back_up_topic,
@@ -19,30 +19,30 @@ from ktui._adapters.backups.backup import (
     check_topic,
     default_file_name,
 )
-from ktui._adapters.backups.final_offsets import save_final_offsets
-from ktui._adapters.backups.group_offsets import read_topic_groups
-from ktui._adapters.backups.verification import Progress, verify_backup
-from ktui._adapters.changes.admin import AdminClient
-from ktui._adapters.changes.audit import default_state_directory
-from ktui._adapters.changes.disputes import describe_on_all_brokers
-from ktui._adapters.changes.guard import GuardName, GuardRefusal
-from ktui._adapters.changes.operation import ApplyContext, PlanContext
-from ktui._adapters.changes.optional_reads import best_effort, unknown_to_none
-from ktui._adapters.changes.plan import ChangeProgress, ChangeStage
-from ktui._adapters.changes.topic_checks import TopicMissingError, require_topic, topic_recreated_error
-from ktui._adapters.changes.topic_spec import DeleteTopic
-from ktui._adapters.client.client import all_values
-from ktui._adapters.client.confirmation.topics import topic_or_none, undisputed
-from ktui._adapters.client.leaders import LeaderMap
-from ktui._adapters.client.reader import PartitionReader
-from ktui._adapters.client.types import OffsetSpec, TopicDescription
-from ktui._adapters.cluster.topic_names import topic_name_error
-from ktui._adapters.common.concurrency import gather_all
-from ktui._adapters.common.errors import AdapterError, ConfigError, GuardError
-from ktui._adapters.common.formats import counted
-from ktui._adapters.common.last_attempt import LastAttempt
-from ktui._adapters.common.running_work import RunningWork, track
-from ktui._adapters.common.suggestions import STATUS
+from ktui.adapters.backups.final_offsets import save_final_offsets
+from ktui.adapters.backups.group_offsets import read_topic_groups
+from ktui.adapters.backups.verification import Progress, verify_backup
+from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.changes.audit import default_state_directory
+from ktui.adapters.changes.disputes import describe_on_all_brokers
+from ktui.adapters.changes.guard import GuardName, GuardRefusal
+from ktui.adapters.changes.operation import ApplyContext, PlanContext
+from ktui.adapters.changes.optional_reads import best_effort, unknown_to_none
+from ktui.adapters.changes.plan import ChangeProgress, ChangeStage
+from ktui.adapters.changes.topic_checks import TopicMissingError, require_topic, topic_recreated_error
+from ktui.adapters.changes.topic_spec import DeleteTopic
+from ktui.adapters.client.client import all_values
+from ktui.adapters.client.confirmation.topics import topic_or_none, undisputed
+from ktui.adapters.client.leaders import LeaderMap
+from ktui.adapters.client.reader import PartitionReader
+from ktui.adapters.client.types import OffsetSpec, TopicDescription
+from ktui.adapters.cluster.topic_names import topic_name_error
+from ktui.adapters.common.concurrency import gather_all
+from ktui.adapters.common.errors import AdapterError, ConfigError, GuardError
+from ktui.adapters.common.formats import counted
+from ktui.adapters.common.last_attempt import LastAttempt
+from ktui.adapters.common.running_work import RunningWork, track
+from ktui.adapters.common.suggestions import STATUS
 
 _OVERRIDE: Final = "To accept the risk of losing records, delete the topic without a backup."
 

@@ -10,15 +10,15 @@ from dataclasses import replace
 from functools import partial
 from typing import Final
 
-from ktui._adapters.changes.change import YES, Change, ChangeSubject, Confirmation, ConfirmKind
-from ktui._adapters.changes.executor import ChangeExecutor
-from ktui._adapters.changes.operation import ReportProgress
-from ktui._adapters.changes.plan import ChangeOutcome, ChangePlan, OutcomeState
-from ktui._adapters.changes.registry import operation_for
-from ktui._adapters.changes.user_sources import planned_together
-from ktui._adapters.common.errors import AdapterError, ConfigError, NothingToDoError
-from ktui._adapters.common.running_work import track
-from ktui._frozen import frozen
+from ktui.adapters.changes.change import YES, Change, ChangeSubject, Confirmation, ConfirmKind
+from ktui.adapters.changes.executor import ChangeExecutor
+from ktui.adapters.changes.operation import ReportProgress
+from ktui.adapters.changes.plan import ChangeOutcome, ChangePlan, OutcomeState
+from ktui.adapters.changes.registry import operation_for
+from ktui.adapters.changes.user_sources import planned_together
+from ktui.adapters.common.errors import AdapterError, ConfigError, NothingToDoError
+from ktui.adapters.common.running_work import track
+from ktui.frozen import frozen
 
 MAX_BATCH_SIZE: Final = 50
 """The maximum number of changes in a batch. A longer plan would be confirmed without being read."""

@@ -6,14 +6,14 @@ from collections.abc import Collection, Sequence
 from functools import partial
 from typing import Final
 
-from ktui._adapters.changes.concurrent_reads import best_effort_each
-from ktui._adapters.changes.operation import PlanContext
-from ktui._adapters.changes.optional_reads import UNKNOWN, best_effort, optional_reads_timeout
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.requests.describe_cluster import describe_cluster
-from ktui._adapters.client.requests.log_dirs import describe_log_dirs
-from ktui._adapters.cluster.cordons import is_cordoned
-from ktui._adapters.cluster.model import Mode
+from ktui.adapters.changes.concurrent_reads import best_effort_each
+from ktui.adapters.changes.operation import PlanContext
+from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort, optional_reads_timeout
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.requests.describe_cluster import describe_cluster
+from ktui.adapters.client.requests.log_dirs import describe_log_dirs
+from ktui.adapters.cluster.cordons import is_cordoned
+from ktui.adapters.cluster.model import Mode
 
 _CORDON_TIMEOUT_S: Final = 2.0
 """One stalled broker must not hold up a plan for all of `--timeout`. The controller enforces cordons anyway."""

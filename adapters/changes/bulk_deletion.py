@@ -6,9 +6,9 @@ import asyncio
 from collections.abc import Awaitable, Mapping
 from typing import TypeVar
 
-from ktui._adapters.changes.evidence import ChangeEvidence
-from ktui._adapters.changes.plan import OutcomeState
-from ktui._adapters.common.errors import AdapterError, RequestError
+from ktui.adapters.changes.evidence import ChangeEvidence
+from ktui.adapters.changes.plan import OutcomeState
+from ktui.adapters.common.errors import AdapterError, RequestError
 
 T = TypeVar("T")
 

@@ -6,8 +6,8 @@ from collections.abc import Iterable
 from enum import StrEnum
 from typing import Final
 
-from ktui._adapters.client.protocol.acl_operation import AclOperation
-from ktui._frozen import frozen
+from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.frozen import frozen
 
 CLUSTER_RESOURCE: Final = "kafka-cluster"
 """The fixed name of the Cluster resource in ACLs."""

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Awaitable, Callable, Iterable
 from typing import TypeVar
 
-from ktui._adapters.changes.optional_reads import BEST_EFFORT_TIMEOUT_S, Unknown, best_effort
-from ktui._adapters.common.concurrency import gather_all
+from ktui.adapters.changes.optional_reads import BEST_EFFORT_TIMEOUT_S, Unknown, best_effort
+from ktui.adapters.common.concurrency import gather_all
 
 _Item = TypeVar("_Item")
 _Result = TypeVar("_Result")

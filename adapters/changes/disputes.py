@@ -5,17 +5,17 @@ from __future__ import annotations
 from functools import partial
 from typing import Final
 
-from ktui._adapters.changes.admin import AdminClient
-from ktui._adapters.changes.evidence import with_message
-from ktui._adapters.changes.preconditions import Precondition
-from ktui._adapters.changes.topic_checks import require_topic, topic_recreated_error
-from ktui._adapters.changes.topic_spec import DeleteTopic
-from ktui._adapters.client.confirmation.topics import undisputed
-from ktui._adapters.client.types import TopicDescription
-from ktui._adapters.common.errors import AdapterError
-from ktui._adapters.common.request_errors import PreconditionError
-from ktui._adapters.common.shell_words import Positional
-from ktui._adapters.common.suggestions import suggest
+from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.changes.evidence import with_message
+from ktui.adapters.changes.preconditions import Precondition
+from ktui.adapters.changes.topic_checks import require_topic, topic_recreated_error
+from ktui.adapters.changes.topic_spec import DeleteTopic
+from ktui.adapters.client.confirmation.topics import undisputed
+from ktui.adapters.client.types import TopicDescription
+from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.common.request_errors import PreconditionError
+from ktui.adapters.common.shell_words import Positional
+from ktui.adapters.common.suggestions import suggest
 
 IGNORE_DISPUTE: Final = "--ignore-disputed-metadata"
 

@@ -7,22 +7,22 @@ from dataclasses import replace
 from functools import partial
 from typing import TYPE_CHECKING, Final
 
-from ktui._adapters.changes.broker_availability import read_fenced
-from ktui._adapters.changes.change import Change
-from ktui._adapters.changes.guard import GuardName
-from ktui._adapters.changes.operation import Operation, PlanContext
-from ktui._adapters.changes.optional_reads import best_effort, unknown_to_none
-from ktui._adapters.changes.plan import ChangePlan
-from ktui._adapters.changes.registry import operation_for
-from ktui._adapters.changes.validate_only import might_apply_validation
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.cluster.model import Mode
-from ktui._adapters.common.errors import AdapterError, AuthorizationError, RequestError, WrongClusterError
-from ktui._adapters.common.request_errors import kafka_error
+from ktui.adapters.changes.broker_availability import read_fenced
+from ktui.adapters.changes.change import Change
+from ktui.adapters.changes.guard import GuardName
+from ktui.adapters.changes.operation import Operation, PlanContext
+from ktui.adapters.changes.optional_reads import best_effort, unknown_to_none
+from ktui.adapters.changes.plan import ChangePlan
+from ktui.adapters.changes.registry import operation_for
+from ktui.adapters.changes.validate_only import might_apply_validation
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.cluster.model import Mode
+from ktui.adapters.common.errors import AdapterError, AuthorizationError, RequestError, WrongClusterError
+from ktui.adapters.common.request_errors import kafka_error
 
 if TYPE_CHECKING:
-    from ktui._adapters.changes.executor import ChangeExecutor
+    from ktui.adapters.changes.executor import ChangeExecutor
 
 NO_VALIDATION: Final = "Kafka has no way to validate this kind of change"
 _NO_VERDICT: Final = frozenset({ErrorCode.REQUEST_TIMED_OUT, ErrorCode.NOT_CONTROLLER})
@@ -122,8 +122,8 @@ def _doubt(
 
 async def is_validation_charged(context: PlanContext) -> bool:
     """Return whether a validation is known to count toward a mutation quota. Only KRaft charges it."""
-    from ktui._adapters.acls.quota_precedence import CLIENT, USER
-    from ktui._adapters.acls.requests.client_quotas import describe_quotas
+    from ktui.adapters.acls.quota_precedence import CLIENT, USER
+    from ktui.adapters.acls.requests.client_quotas import describe_quotas
 
     if context.identity.mode is Mode.ZOOKEEPER:
         return False

@@ -10,10 +10,10 @@ from dataclasses import KW_ONLY
 from pathlib import Path
 from typing import Final, Generic, TypeVar
 
-from ktui._adapters.changes.plan import ChangeOutcome, OutcomeState
-from ktui._adapters.client.types import TopicDescription
-from ktui._adapters.common.errors import AdapterError, UnknownOutcomeError
-from ktui._frozen import field_aliases, frozen
+from ktui.adapters.changes.plan import ChangeOutcome, OutcomeState
+from ktui.adapters.client.types import TopicDescription
+from ktui.adapters.common.errors import AdapterError, UnknownOutcomeError
+from ktui.frozen import frozen
 
 T = TypeVar("T")
 ACCEPTED_MESSAGE: Final = "The server accepted the change, but does not report it yet."
@@ -31,7 +31,6 @@ class Proof(Generic[T]):
     read: Callable[[], Awaitable[T]]
 
 
-@field_aliases(is_seen="is_confirmed", is_whole="is_complete", unseen="unconfirmed")
 @frozen
 class ChangeEvidence:
     """The findings of an operation after it sent its change, with a message for each possible outcome."""

@@ -11,11 +11,11 @@ from functools import partial
 from pathlib import Path
 from typing import Final
 
-from ktui._adapters.changes.admin import AdminClient, ClusterInfo, TopicDefaults
-from ktui._adapters.changes.audit import AuditIntent, AuditLog, default_audit_path, default_state_directory
-from ktui._adapters.changes.change import Change, ChangeSubject, DocumentedChange
-from ktui._adapters.changes.evidence import evaluate_evidence, with_message
-from ktui._adapters.changes.guard import (
+from ktui.adapters.changes.admin import AdminClient, ClusterInfo, TopicDefaults
+from ktui.adapters.changes.audit import AuditIntent, AuditLog, default_audit_path, default_state_directory
+from ktui.adapters.changes.change import Change, ChangeSubject, DocumentedChange
+from ktui.adapters.changes.evidence import evaluate_evidence, with_message
+from ktui.adapters.changes.guard import (
     ChangeGuard,
     GuardedChange,
     GuardName,
@@ -24,13 +24,13 @@ from ktui._adapters.changes.guard import (
     check_same_cluster,
     wrong_cluster_refusal,
 )
-from ktui._adapters.changes.kafka_admin import BrokerAdmin
-from ktui._adapters.changes.lock import WriteLock
-from ktui._adapters.changes.observer import OBSERVER
-from ktui._adapters.changes.operation import ApplyContext, PlanContext, ReportProgress
-from ktui._adapters.changes.optional_reads import optional_reads_timeout
-from ktui._adapters.changes.permissions import missing_permissions
-from ktui._adapters.changes.plan import (
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
+from ktui.adapters.changes.lock import WriteLock
+from ktui.adapters.changes.observer import OBSERVER
+from ktui.adapters.changes.operation import ApplyContext, PlanContext, ReportProgress
+from ktui.adapters.changes.optional_reads import optional_reads_timeout
+from ktui.adapters.changes.permissions import missing_permissions
+from ktui.adapters.changes.plan import (
     ChangeOutcome,
     ChangePlan,
     ChangeProgress,
@@ -38,26 +38,26 @@ from ktui._adapters.changes.plan import (
     PlanDraft,
     TopicImpact,
 )
-from ktui._adapters.changes.preconditions import verify_all
-from ktui._adapters.changes.quota_wait import DEFAULT_LIMIT_S, QuotaWait
-from ktui._adapters.changes.registry import OPERATIONS_BY_NAME, operation_for
-from ktui._adapters.changes.shell import (
+from ktui.adapters.changes.preconditions import verify_all
+from ktui.adapters.changes.quota_wait import DEFAULT_LIMIT_S, QuotaWait
+from ktui.adapters.changes.registry import OPERATIONS_BY_NAME, operation_for
+from ktui.adapters.changes.shell import (
     format_create_command,
     format_kafka_command,
     format_ktui_command,
     format_rollback_command,
 )
-from ktui._adapters.changes.topics.definition import save_definition
-from ktui._adapters.changes.user_sources import shared_user_sources
-from ktui._adapters.changes.waiting import WaitPolicy
-from ktui._adapters.client.connections.blocking.policy import Purpose, sending_as
-from ktui._adapters.client.connections.cluster_options import options_for_changes
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.client.connections.guarded_profiles import recognize, with_safeguards
-from ktui._adapters.client.requests.change_result import ChangeResult
-from ktui._adapters.cluster.model import ClusterSnapshot
-from ktui._adapters.common.concurrency import gather_pair, in_background
-from ktui._adapters.common.errors import (
+from ktui.adapters.changes.topics.definition import save_definition
+from ktui.adapters.changes.user_sources import shared_user_sources
+from ktui.adapters.changes.waiting import WaitPolicy
+from ktui.adapters.client.connections.blocking.policy import Purpose, sending_as
+from ktui.adapters.client.connections.cluster_options import options_for_changes
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.connections.guarded_profiles import recognize, with_safeguards
+from ktui.adapters.client.requests.change_result import ChangeResult
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.common.concurrency import gather_pair, in_background
+from ktui.adapters.common.errors import (
     AdapterError,
     AuthorizationError,
     ConfigError,
@@ -68,10 +68,10 @@ from ktui._adapters.common.errors import (
     UnknownOutcomeError,
     WrongClusterError,
 )
-from ktui._adapters.common.last_attempt import LastAttempt
-from ktui._adapters.common.running_work import RunningWork, track
-from ktui._adapters.common.suggestions import naming_cluster
-from ktui._frozen import frozen
+from ktui.adapters.common.last_attempt import LastAttempt
+from ktui.adapters.common.running_work import RunningWork, track
+from ktui.adapters.common.suggestions import naming_cluster
+from ktui.frozen import frozen
 
 _DELETED_TOPICS_DIRECTORY: Final = "deleted-topics"
 _NO_CONTROLLER_WARNING: Final = (

@@ -6,20 +6,20 @@ from collections.abc import Iterable, Iterator
 from dataclasses import field
 from enum import StrEnum
 
-from ktui._adapters.changes.change import ChangeSubject, Confirmation, SubjectKind
-from ktui._adapters.changes.lock import WriteLock
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.cluster.topic_names import is_internal_name
-from ktui._adapters.common.errors import (
+from ktui.adapters.changes.change import ChangeSubject, Confirmation, SubjectKind
+from ktui.adapters.changes.lock import WriteLock
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.cluster.topic_names import is_internal_name
+from ktui.adapters.common.errors import (
     AdapterError,
     AuthorizationError,
     ClusterMismatchError,
     GuardError,
     WrongClusterError,
 )
-from ktui._adapters.common.formats import first_few
-from ktui._adapters.common.topic_patterns import matches, matches_as_regex
-from ktui._frozen import frozen
+from ktui.adapters.common.formats import first_few
+from ktui.adapters.common.topic_patterns import matches, matches_as_regex
+from ktui.frozen import frozen
 
 
 class GuardName(StrEnum):

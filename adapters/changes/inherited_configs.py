@@ -7,14 +7,14 @@ from dataclasses import replace
 from functools import partial
 from typing import Final
 
-from ktui._adapters.changes.operation import PlanContext
-from ktui._adapters.changes.optional_reads import best_effort, unknown_to_none
-from ktui._adapters.changes.topics.config_risks import REMOTE_STORAGE
-from ktui._adapters.changes.topics.configs import ConfigOwner
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.requests.broker_configs import describe_broker_configs
-from ktui._adapters.client.requests.config_values import ConfigSource, ConfigSynonym, ConfigValue
-from ktui._adapters.client.requests.topic_defaults import PARENTS, inherited_value
+from ktui.adapters.changes.operation import PlanContext
+from ktui.adapters.changes.optional_reads import best_effort, unknown_to_none
+from ktui.adapters.changes.topics.config_risks import REMOTE_STORAGE
+from ktui.adapters.changes.topics.configs import ConfigOwner
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.requests.broker_configs import describe_broker_configs
+from ktui.adapters.client.requests.config_values import ConfigSource, ConfigSynonym, ConfigValue
+from ktui.adapters.client.requests.topic_defaults import PARENTS, inherited_value
 
 BUILT_IN_DEFAULTS: Final = dict.fromkeys(
     (REMOTE_STORAGE, "remote.log.delete.on.disable", "remote.log.copy.disable"), "false"

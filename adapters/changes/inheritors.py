@@ -5,15 +5,15 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Mapping
 
-from ktui._adapters.changes.operation import PlanContext
-from ktui._adapters.changes.topics.config_risks import config_warnings
-from ktui._adapters.changes.topics.configs import ALL_BROKERS, ConfigOwner
-from ktui._adapters.changes.topics.remote_metadata import remote_metadata_warnings
-from ktui._adapters.changes.topics.warnings import min_isr_warning
-from ktui._adapters.client.requests.config_values import ConfigSource
-from ktui._adapters.client.requests.topic_defaults import PARENTS
-from ktui._adapters.cluster.min_isr import min_isr_strictness
-from ktui._adapters.common.formats import first_few
+from ktui.adapters.changes.operation import PlanContext
+from ktui.adapters.changes.topics.config_risks import config_warnings
+from ktui.adapters.changes.topics.configs import ALL_BROKERS, ConfigOwner
+from ktui.adapters.changes.topics.remote_metadata import remote_metadata_warnings
+from ktui.adapters.changes.topics.warnings import min_isr_warning
+from ktui.adapters.client.requests.config_values import ConfigSource
+from ktui.adapters.client.requests.topic_defaults import PARENTS
+from ktui.adapters.cluster.min_isr import min_isr_strictness
+from ktui.adapters.common.formats import first_few
 
 _SAME_ON_ALL_BROKERS = (ConfigSource.TOPIC, ConfigSource.BROKER_DEFAULT)
 

@@ -7,48 +7,48 @@ from collections.abc import Awaitable, Callable, Collection, Mapping, Sequence
 from functools import partial
 from typing import Final, TypeVar
 
-from ktui._adapters.changes.admin import ClusterInfo, TopicDefaults, TopicWriter
-from ktui._adapters.changes.change import SubjectKind
-from ktui._adapters.changes.groups.coordinators import find_group
-from ktui._adapters.changes.operation import SERVER_TIMEOUT_FRACTION
-from ktui._adapters.changes.optional_reads import best_effort, unknown_to_none
-from ktui._adapters.changes.topic_spec import CreateTopic, DeleteTopic
-from ktui._adapters.changes.validate_only import EarlyKRaftError, require_validation
-from ktui._adapters.client.client import KafkaClient, LinkPool, known_values
-from ktui._adapters.client.connections.blocking.guard import BlockingGuard
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.connections.link import Link
-from ktui._adapters.client.leaders import LeaderMap
-from ktui._adapters.client.producer import Producer
-from ktui._adapters.client.protocol.acl_operation import AclOperation
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.client.requests.api_versions import api_versions, detect_mode
-from ktui._adapters.client.requests.broker_configs import describe_broker_configs
-from ktui._adapters.client.requests.change_result import ChangeResult
-from ktui._adapters.client.requests.config_values import ConfigSource, ConfigValue
-from ktui._adapters.client.requests.create_topics import NewTopic, create_topics
-from ktui._adapters.client.requests.delete_topics import TopicToDelete, delete_topics
-from ktui._adapters.client.requests.describe_cluster import describe_cluster
-from ktui._adapters.client.requests.log_dirs import describe_log_dirs
-from ktui._adapters.client.requests.metadata.decoder import MetadataDecoder
-from ktui._adapters.client.requests.metadata.header import MetadataHeader
-from ktui._adapters.client.requests.metadata.request import fetch_metadata
-from ktui._adapters.client.requests.produce import may_write_to
-from ktui._adapters.client.types import TopicDescription, TopicPartition
-from ktui._adapters.cluster.model import Mode
-from ktui._adapters.cluster.topic_names import topic_name_error
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.concurrency import gather_pair, in_background
-from ktui._adapters.common.errors import (
+from ktui.adapters.changes.admin import ClusterInfo, TopicDefaults, TopicWriter
+from ktui.adapters.changes.change import SubjectKind
+from ktui.adapters.changes.groups.coordinators import find_group
+from ktui.adapters.changes.operation import SERVER_TIMEOUT_FRACTION
+from ktui.adapters.changes.optional_reads import best_effort, unknown_to_none
+from ktui.adapters.changes.topic_spec import CreateTopic, DeleteTopic
+from ktui.adapters.changes.validate_only import EarlyKRaftError, require_validation
+from ktui.adapters.client.client import KafkaClient, LinkPool, known_values
+from ktui.adapters.client.connections.blocking.guard import BlockingGuard
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.leaders import LeaderMap
+from ktui.adapters.client.producer import Producer
+from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.requests.api_versions import api_versions, detect_mode
+from ktui.adapters.client.requests.broker_configs import describe_broker_configs
+from ktui.adapters.client.requests.change_result import ChangeResult
+from ktui.adapters.client.requests.config_values import ConfigSource, ConfigValue
+from ktui.adapters.client.requests.create_topics import NewTopic, create_topics
+from ktui.adapters.client.requests.delete_topics import TopicToDelete, delete_topics
+from ktui.adapters.client.requests.describe_cluster import describe_cluster
+from ktui.adapters.client.requests.log_dirs import describe_log_dirs
+from ktui.adapters.client.requests.metadata.decoder import MetadataDecoder
+from ktui.adapters.client.requests.metadata.header import MetadataHeader
+from ktui.adapters.client.requests.metadata.request import fetch_metadata
+from ktui.adapters.client.requests.produce import may_write_to
+from ktui.adapters.client.types import TopicDescription, TopicPartition
+from ktui.adapters.cluster.model import Mode
+from ktui.adapters.cluster.topic_names import topic_name_error
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.concurrency import gather_pair, in_background
+from ktui.adapters.common.errors import (
     AdapterError,
     AuthorizationError,
     NoResponseError,
     RequestError,
 )
-from ktui._adapters.common.steps import run_steps
-from ktui._adapters.groups.requests.describe_groups import group_operations
-from ktui._adapters.polling.releases import infer_release
-from ktui._adapters.records.writing.buffered_writer import BufferedWriter
+from ktui.adapters.common.steps import run_steps
+from ktui.adapters.groups.requests.describe_groups import group_operations
+from ktui.adapters.polling.releases import infer_release
+from ktui.adapters.records.writing.buffered_writer import BufferedWriter
 
 T = TypeVar("T")
 

@@ -8,18 +8,18 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from typing import TYPE_CHECKING, Final
 
-from ktui._adapters.changes.admin import AdminClient
-from ktui._adapters.changes.concurrent_reads import best_effort_each
-from ktui._adapters.changes.optional_reads import UNKNOWN, best_effort
-from ktui._adapters.client.types import TopicDescription
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.common.formats import counted
-from ktui._adapters.records.partitioning.partitioners import DEFAULT_PARTITIONER, partition_for_key
-from ktui._adapters.records.writing.new_records import NewRecord
-from ktui._frozen import frozen
+from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.changes.concurrent_reads import best_effort_each
+from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort
+from ktui.adapters.client.types import TopicDescription
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.common.formats import counted
+from ktui.adapters.records.partitioning.partitioners import DEFAULT_PARTITIONER, partition_for_key
+from ktui.adapters.records.writing.new_records import NewRecord
+from ktui.frozen import frozen
 
 if TYPE_CHECKING:
-    from ktui._adapters.records.partitioning.learner import PartitionerFit
+    from ktui.adapters.records.partitioning.learner import PartitionerFit
 
 AUTO: Final = "auto"
 _SAMPLED_PARTITIONS: Final = 8
@@ -93,7 +93,7 @@ class KeyPlacement:
 
     def text_key_warning(self) -> str:
         """Return a warning against writing a text key if most sampled keys are binary, or else an empty string."""
-        from ktui._adapters.records.decoding.formats import is_text
+        from ktui.adapters.records.decoding.formats import is_text
 
         keys = self.samples or {}
         if 2 * sum(map(is_text, keys)) >= len(keys):
@@ -125,8 +125,8 @@ async def sample_key_placement(
 ) -> KeyPlacement:
     """Read the offsets and then the newest records of a few partitions, allowing `within_s` for each step."""
     # Imported lazily: the readers are slow to load, and most input needs no sample.
-    from ktui._adapters.changes.dlq.targets import best_fit, sampled_keys
-    from ktui._adapters.dlq.topic_log import TopicLog
+    from ktui.adapters.changes.dlq.targets import best_fit, sampled_keys
+    from ktui.adapters.dlq.topic_log import TopicLog
 
     log, unread = TopicLog(admin, topic), KeyPlacement(topic, is_compacted)
     spans = await best_effort(log.spans(), within_s=within_s)

@@ -6,7 +6,7 @@ import math
 import time
 from collections.abc import Callable
 
-from ktui._adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.connections.config import ConnectionConfig
 
 
 class WriteLock:

@@ -12,12 +12,12 @@ from contextlib import asynccontextmanager, contextmanager, suppress
 from dataclasses import dataclass, field
 from typing import Final
 
-from ktui._adapters.changes.executor import ChangeExecutor
-from ktui._adapters.changes.operations.set_log_level import SetLogLevel, describe_level
-from ktui._adapters.changes.plan import ChangePlan
-from ktui._adapters.common.errors import AdapterError, NothingToDoError, UnknownOutcomeError
+from ktui.adapters.changes.executor import ChangeExecutor
+from ktui.adapters.changes.operations.set_log_level import SetLogLevel, describe_level
+from ktui.adapters.changes.plan import ChangePlan
+from ktui.adapters.common.errors import AdapterError, NothingToDoError, UnknownOutcomeError
 
-log = logging.getLogger("ktui.adapters.changes.log_level_timers")
+log = logging.getLogger(__name__)
 
 RESTORE_TIMEOUT_S: Final = 15.0
 """The time limit for one attempt to restore a level, and therefore the longest delay on exit."""

@@ -6,15 +6,15 @@ from collections.abc import Mapping
 from functools import partial
 from typing import Final
 
-from ktui._adapters.changes.admin import AdminClient
-from ktui._adapters.client.client import before_change
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.client.requests.broker_loggers import describe_loggers
-from ktui._adapters.client.requests.describe_cluster import describe_cluster
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.errors import NotSupportedError
-from ktui._adapters.common.request_errors import kafka_error
+from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.client.client import before_change
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.requests.broker_loggers import describe_loggers
+from ktui.adapters.client.requests.describe_cluster import describe_cluster
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import NotSupportedError
+from ktui.adapters.common.request_errors import kafka_error
 
 ROOT: Final = "root"
 LEVELS: Final = ("TRACE", "DEBUG", "INFO", "WARN", "ERROR", "FATAL")

@@ -6,8 +6,8 @@ import re
 from collections.abc import Iterable
 from typing import Final
 
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.common.request_errors import kafka_error
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.common.request_errors import kafka_error
 
 _EPOCH_DIGITS: Final = (10, 13, 16, 19)
 """The number of digits of an epoch time in seconds, milliseconds, microseconds and nanoseconds."""

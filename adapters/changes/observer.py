@@ -6,10 +6,10 @@ import asyncio
 from contextvars import ContextVar
 from typing import TYPE_CHECKING, Protocol
 
-from ktui._adapters.common.errors import AdapterError, UnknownOutcomeError
+from ktui.adapters.common.errors import AdapterError, UnknownOutcomeError
 
 if TYPE_CHECKING:
-    from ktui._adapters.changes.plan import ChangeOutcome, ChangePlan
+    from ktui.adapters.changes.plan import ChangeOutcome, ChangePlan
 
 
 class ChangeObserver(Protocol):

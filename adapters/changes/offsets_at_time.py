@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 
-from ktui._adapters.client.client import KafkaClient, all_values
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.client.time_lookup.lookup import TimeLookup
-from ktui._adapters.client.time_lookup.results import InconclusiveLookupError, KnownResult, offset_or_end
-from ktui._adapters.client.types import OffsetRange, TopicDescription, TopicPartition
-from ktui._adapters.common.request_errors import kafka_error
+from ktui.adapters.client.client import KafkaClient, all_values
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.time_lookup.lookup import TimeLookup
+from ktui.adapters.client.time_lookup.results import InconclusiveLookupError, KnownResult, offset_or_end
+from ktui.adapters.client.types import OffsetRange, TopicDescription, TopicPartition
+from ktui.adapters.common.request_errors import kafka_error
 
 
 async def require_offsets_at_time(

@@ -8,9 +8,9 @@ from dataclasses import field, replace
 from pathlib import Path
 from typing import ClassVar, Final, Generic, TypeVar, cast
 
-from ktui._adapters.changes.admin import AdminClient, ClusterInfo
-from ktui._adapters.changes.audit import default_state_directory
-from ktui._adapters.changes.change import (
+from ktui.adapters.changes.admin import AdminClient, ClusterInfo
+from ktui.adapters.changes.audit import default_state_directory
+from ktui.adapters.changes.change import (
     NO_CONFIRMATION,
     Change,
     ChangeSubject,
@@ -19,27 +19,27 @@ from ktui._adapters.changes.change import (
     PermissionRequirement,
     SubjectKind,
 )
-from ktui._adapters.changes.evidence import ChangeEvidence, Proof
-from ktui._adapters.changes.optional_reads import UNKNOWN, best_effort
-from ktui._adapters.changes.plan import ChangePlan, ChangeProgress, ChangeStage, PlanDraft
-from ktui._adapters.changes.preconditions import Preconditions, verify_all
-from ktui._adapters.changes.quota_wait import QuotaWait
-from ktui._adapters.changes.waiting import WaitPolicy
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.client.protocol.acl_operation import AclOperation
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.client.requests.change_result import ChangeResult
-from ktui._adapters.cluster.model import ClusterSnapshot
-from ktui._adapters.common.concurrency import gather_all
-from ktui._adapters.common.errors import (
+from ktui.adapters.changes.evidence import ChangeEvidence, Proof
+from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort
+from ktui.adapters.changes.plan import ChangePlan, ChangeProgress, ChangeStage, PlanDraft
+from ktui.adapters.changes.preconditions import Preconditions, verify_all
+from ktui.adapters.changes.quota_wait import QuotaWait
+from ktui.adapters.changes.waiting import WaitPolicy
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.requests.change_result import ChangeResult
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.common.concurrency import gather_all
+from ktui.adapters.common.errors import (
     ConnectionLostError,
     NotSupportedError,
     ProtocolError,
     UnknownOutcomeError,
 )
-from ktui._adapters.parsing.fields import AnyField, Values
-from ktui._adapters.polling.scope import CHANGE, LIVE, Scope
-from ktui._frozen import frozen
+from ktui.adapters.parsing.fields import AnyField, Values
+from ktui.adapters.polling.scope import CHANGE, LIVE, Scope
+from ktui.frozen import frozen
 
 SERVER_TIMEOUT_FRACTION: Final = 0.6
 """The fraction of a request's timeout that the server may use, so that its response arrives before the client

@@ -8,8 +8,8 @@ from contextvars import ContextVar
 from enum import Enum
 from typing import Final, TypeVar
 
-from ktui._adapters.client.connections.timeouts import network_timeout
-from ktui._adapters.common.errors import AdapterError
+from ktui.adapters.client.connections.timeouts import network_timeout
+from ktui.adapters.common.errors import AdapterError
 
 BEST_EFFORT_TIMEOUT_S: Final = 3.0
 T = TypeVar("T")

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from ktui._adapters.changes.guard import GuardName
-from ktui._adapters.changes.plan import ChangePlan
-from ktui._adapters.common.errors import GuardError
+from ktui.adapters.changes.guard import GuardName
+from ktui.adapters.changes.plan import ChangePlan
+from ktui.adapters.common.errors import GuardError
 
 
 def as_reviewed(plan: ChangePlan) -> ChangePlan:

@@ -6,18 +6,18 @@ from collections.abc import Collection, Mapping, Sequence
 from functools import partial
 from typing import Final
 
-from ktui._adapters.changes.admin import AdminClient
-from ktui._adapters.changes.change import PermissionRequirement, ResourcePermission, SubjectKind
-from ktui._adapters.changes.concurrent_reads import best_effort_each
-from ktui._adapters.changes.guard import GuardName, GuardRefusal
-from ktui._adapters.changes.optional_reads import best_effort, unknown_to_none
-from ktui._adapters.changes.topics.bulk import MAX_BULK_TOPICS
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.protocol.acl_operation import AclOperation
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.client.requests.metadata.decoder import MetadataDecoder
-from ktui._adapters.client.requests.metadata.request import fetch_metadata
-from ktui._adapters.common.steps import run_steps
+from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.changes.change import PermissionRequirement, ResourcePermission, SubjectKind
+from ktui.adapters.changes.concurrent_reads import best_effort_each
+from ktui.adapters.changes.guard import GuardName, GuardRefusal
+from ktui.adapters.changes.optional_reads import best_effort, unknown_to_none
+from ktui.adapters.changes.topics.bulk import MAX_BULK_TOPICS
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.requests.metadata.decoder import MetadataDecoder
+from ktui.adapters.client.requests.metadata.request import fetch_metadata
+from ktui.adapters.common.steps import run_steps
 
 _ERROR_CODES: Final = {
     SubjectKind.TOPIC: ErrorCode.TOPIC_AUTHORIZATION_FAILED,

@@ -7,14 +7,14 @@ from dataclasses import field
 from enum import StrEnum
 from pathlib import Path
 
-from ktui._adapters.changes.change import Change, ChangeSubject, Confirmation
-from ktui._adapters.changes.guard import GuardRefusal
-from ktui._adapters.changes.preconditions import Preconditions
-from ktui._adapters.changes.topics.definition import TopicDefinition
-from ktui._adapters.client.types import TopicDescription
-from ktui._adapters.cluster.model import Mode
-from ktui._adapters.placement.model import DEFAULT_LIMIT, BrokerUsage, Concentration
-from ktui._frozen import frozen
+from ktui.adapters.changes.change import Change, ChangeSubject, Confirmation
+from ktui.adapters.changes.guard import GuardRefusal
+from ktui.adapters.changes.preconditions import Preconditions
+from ktui.adapters.changes.topics.definition import TopicDefinition
+from ktui.adapters.client.types import TopicDescription
+from ktui.adapters.cluster.model import Mode
+from ktui.adapters.placement.model import DEFAULT_LIMIT, BrokerUsage, Concentration
+from ktui.frozen import frozen
 
 
 @frozen

@@ -10,12 +10,12 @@ from collections.abc import Awaitable, Callable, Iterable
 from dataclasses import replace
 from typing import Any, Generic, TypeVar
 
-from ktui._adapters.changes.admin import AdminClient
-from ktui._adapters.changes.guard import GuardName, GuardRefusal
-from ktui._adapters.changes.optional_reads import UNKNOWN, Unknown, best_effort
-from ktui._adapters.common.errors import AdapterError, GuardError, RequestError, WrongClusterError
-from ktui._adapters.common.request_errors import PreconditionError
-from ktui._frozen import frozen
+from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.changes.guard import GuardName, GuardRefusal
+from ktui.adapters.changes.optional_reads import UNKNOWN, Unknown, best_effort
+from ktui.adapters.common.errors import AdapterError, GuardError, RequestError, WrongClusterError
+from ktui.adapters.common.request_errors import PreconditionError
+from ktui.frozen import frozen
 
 T = TypeVar("T")
 Read = Callable[[AdminClient], Awaitable[T]]

@@ -8,12 +8,12 @@ from contextlib import suppress
 from math import ceil
 from typing import Final
 
-from ktui._adapters.changes.plan import ChangeProgress, ChangeStage
-from ktui._adapters.client.connections.muting import LONGEST_MUTED_WAIT_S
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.client.requests.change_result import ChangeResult
-from ktui._adapters.common.errors import AdapterError, ConnectionLostError, NoResponseError, ProtocolError
-from ktui._adapters.common.request_errors import MutedError
+from ktui.adapters.changes.plan import ChangeProgress, ChangeStage
+from ktui.adapters.client.connections.muting import LONGEST_MUTED_WAIT_S
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.requests.change_result import ChangeResult
+from ktui.adapters.common.errors import AdapterError, ConnectionLostError, NoResponseError, ProtocolError
+from ktui.adapters.common.request_errors import MutedError
 
 DEFAULT_LIMIT_S: Final = 60.0
 _SHORTEST_WAIT_S: Final = 1.0

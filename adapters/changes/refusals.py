@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from typing import Final
 
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.client.requests.change_result import ChangeResult
-from ktui._adapters.common.errors import AuthorizationError, RequestError
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.requests.change_result import ChangeResult
+from ktui.adapters.common.errors import AuthorizationError, RequestError
 
 AUTHORIZATION_ERROR_CODES: Final = frozenset(
     {

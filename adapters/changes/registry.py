@@ -10,8 +10,8 @@ from collections.abc import Mapping
 from importlib import import_module
 from typing import Any, Final
 
-from ktui._adapters.changes.change import Change
-from ktui._adapters.changes.operation import Operation
+from ktui.adapters.changes.change import Change
+from ktui.adapters.changes.operation import Operation
 
 _CLASSES: Final = {
     "create-topic": "create_topic.CreateTopicOperation",
@@ -76,7 +76,7 @@ class _LazyOperations(UserDict[str, Any]):
             return entry
         if entry not in _INSTANCES:
             module, _, class_name = entry.partition(".")
-            create = getattr(import_module(f"ktui._adapters.changes.operations.{module}"), class_name)
+            create = getattr(import_module(f"ktui.adapters.changes.operations.{module}"), class_name)
             _INSTANCES.setdefault(entry, create())  # Another thread may have been faster.
         return _INSTANCES[entry]
 

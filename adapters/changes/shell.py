@@ -6,11 +6,11 @@ import shlex
 from collections.abc import Sequence
 from pathlib import Path
 
-from ktui._adapters.changes.topic_spec import CreateTopic, format_assignment
-from ktui._adapters.client.connections.cluster_options import options_for_changes
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.common.shell_words import Positional
-from ktui._adapters.common.suggestions import SuggestedCommand, unbroken
+from ktui.adapters.changes.topic_spec import CreateTopic, format_assignment
+from ktui.adapters.client.connections.cluster_options import options_for_changes
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.shell_words import Positional
+from ktui.adapters.common.suggestions import SuggestedCommand, unbroken
 
 
 def format_ktui_command(words: Sequence[str], target: ConnectionConfig) -> str:

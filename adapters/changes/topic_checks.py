@@ -4,16 +4,16 @@ from __future__ import annotations
 
 from typing import Final
 
-from ktui._adapters.changes.admin import AdminClient
-from ktui._adapters.changes.preconditions import Precondition
-from ktui._adapters.changes.waiting import WaitPolicy
-from ktui._adapters.client.confirmation.topics import undisputed
-from ktui._adapters.client.doubt import Doubt
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.client.types import TopicDescription
-from ktui._adapters.cluster.topic_ids import topic_id_text
-from ktui._adapters.common.errors import AuthorizationError, RequestError
-from ktui._adapters.common.request_errors import kafka_error
+from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.changes.preconditions import Precondition
+from ktui.adapters.changes.waiting import WaitPolicy
+from ktui.adapters.client.confirmation.topics import undisputed
+from ktui.adapters.client.doubt import Doubt
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.types import TopicDescription
+from ktui.adapters.cluster.topic_ids import topic_id_text
+from ktui.adapters.common.errors import AuthorizationError, RequestError
+from ktui.adapters.common.request_errors import kafka_error
 
 _PROPAGATION_WAIT: Final = WaitPolicy(wait_s=10.0)
 """The wait for all brokers to learn of a new topic, which takes longer just after a controller change."""

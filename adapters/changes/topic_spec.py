@@ -8,17 +8,17 @@ from dataclasses import field
 from pathlib import Path
 from typing import TYPE_CHECKING, Final
 
-from ktui._adapters.changes.change import Change
-from ktui._adapters.cluster.topic_names import topic_name_error
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.common.java_properties import java_trim
-from ktui._adapters.parsing.durations import parse_duration_ms
-from ktui._adapters.parsing.fields import FieldTimeContext
-from ktui._adapters.parsing.sizes import parse_size_bytes
-from ktui._frozen import frozen
+from ktui.adapters.changes.change import Change
+from ktui.adapters.cluster.topic_names import topic_name_error
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.common.java_properties import java_trim
+from ktui.adapters.parsing.durations import parse_duration_ms
+from ktui.adapters.parsing.fields import FieldTimeContext
+from ktui.adapters.parsing.sizes import parse_size_bytes
+from ktui.frozen import frozen
 
 if TYPE_CHECKING:
-    from ktui._adapters.backups.backup import BackupOptions
+    from ktui.adapters.backups.backup import BackupOptions
 
 MAX_INT32: Final = 2**31 - 1
 MAX_INT16: Final = 2**15 - 1

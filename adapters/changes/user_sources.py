@@ -6,11 +6,11 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from contextvars import ContextVar
 
-from ktui._adapters.changes.admin import AdminClient
-from ktui._adapters.changes.operation import PlanContext
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.polling.scope import Scope
-from ktui._adapters.topic_users.sources import UserSources
+from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.changes.operation import PlanContext
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.polling.scope import Scope
+from ktui.adapters.topic_users.sources import UserSources
 
 _PLANNING: ContextVar[tuple[PlanContext, Scope, list[UserSources]]] = ContextVar("_PLANNING")
 _SHARED: ContextVar[list[UserSources]] = ContextVar("_SHARED")

@@ -6,17 +6,17 @@ import time
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Final
 
-from ktui._adapters.changes.operation import PlanContext
-from ktui._adapters.changes.optional_reads import optional_timeout_s
-from ktui._adapters.changes.user_sources import user_sources
-from ktui._adapters.client.types import OffsetRange, TopicDescription
-from ktui._adapters.cluster.mirror_topics import MirrorLog
-from ktui._adapters.common.formats import counted, first_few, plural
-from ktui._adapters.parsing.timestamps import iso_utc
-from ktui._adapters.topic_users.model import Check, Gap, Role, TopicUser, TopicUsers, UserKind
-from ktui._adapters.topic_users.names import CHANGELOG, REPARTITION
-from ktui._adapters.topic_users.search import UserSearch
-from ktui._adapters.topic_users.wording import gap_text, user_name
+from ktui.adapters.changes.operation import PlanContext
+from ktui.adapters.changes.optional_reads import optional_timeout_s
+from ktui.adapters.changes.user_sources import user_sources
+from ktui.adapters.client.types import OffsetRange, TopicDescription
+from ktui.adapters.cluster.mirror_topics import MirrorLog
+from ktui.adapters.common.formats import counted, first_few, plural
+from ktui.adapters.parsing.timestamps import iso_utc
+from ktui.adapters.topic_users.model import Check, Gap, Role, TopicUser, TopicUsers, UserKind
+from ktui.adapters.topic_users.names import CHANGELOG, REPARTITION
+from ktui.adapters.topic_users.search import UserSearch
+from ktui.adapters.topic_users.wording import gap_text, user_name
 
 _MAX_NAMES: Final = 3
 _STALE_SYNC_S: Final = 3_600

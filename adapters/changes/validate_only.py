@@ -4,16 +4,16 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final
 
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.connections.link import Link
-from ktui._adapters.client.requests.api_versions import ApiVersions, detect_mode
-from ktui._adapters.cluster.compatible import KAFKA_COMPATIBLE
-from ktui._adapters.cluster.model import Mode
-from ktui._adapters.common.errors import NotSupportedError
-from ktui._adapters.polling.releases import infer_release
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.requests.api_versions import ApiVersions, detect_mode
+from ktui.adapters.cluster.compatible import KAFKA_COMPATIBLE
+from ktui.adapters.cluster.model import Mode
+from ktui.adapters.common.errors import NotSupportedError
+from ktui.adapters.polling.releases import infer_release
 
 if TYPE_CHECKING:
-    from ktui._adapters.changes.admin import ClusterInfo
+    from ktui.adapters.changes.admin import ClusterInfo
 
 EARLY_KRAFT: Final = ("2.8", "3.0", "3.1", "3.2")
 """The releases whose KRaft controllers apply some requests despite validateOnly."""

@@ -12,15 +12,15 @@ from dataclasses import replace
 from functools import partial
 from typing import Final, TypeVar
 
-from ktui._adapters.changes.admin import AdminClient
-from ktui._adapters.changes.evidence import ChangeEvidence
-from ktui._adapters.changes.topics.warnings import brokers_with_verb, missing_brokers
-from ktui._adapters.changes.validate_only import might_apply_validation
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.types import TopicDescription
-from ktui._adapters.cluster.model import Mode
-from ktui._adapters.common.errors import AdapterError, AuthorizationError
-from ktui._frozen import frozen
+from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.changes.evidence import ChangeEvidence
+from ktui.adapters.changes.topics.warnings import brokers_with_verb, missing_brokers
+from ktui.adapters.changes.validate_only import might_apply_validation
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.types import TopicDescription
+from ktui.adapters.cluster.model import Mode
+from ktui.adapters.common.errors import AdapterError, AuthorizationError
+from ktui.frozen import frozen
 
 T = TypeVar("T")
 

@@ -9,11 +9,11 @@ from __future__ import annotations
 from collections.abc import Awaitable, Callable
 from typing import Any, cast
 
-from ktui._adapters.changes.admin import AdminClient, ClusterInfo
-from ktui._adapters.changes.executor import ChangeExecutor
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.cluster.model import Mode
-from ktui._adapters.common.errors import ConfigError
+from ktui.adapters.changes.admin import AdminClient, ClusterInfo
+from ktui.adapters.changes.executor import ChangeExecutor
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.cluster.model import Mode
+from ktui.adapters.common.errors import ConfigError
 
 ClusterIdFetcher = Callable[[], Awaitable[str | None]]
 """A function that returns the ID of the underlying Kafka cluster, as a Connect worker reports it."""

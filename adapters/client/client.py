@@ -9,36 +9,36 @@ from contextlib import suppress
 from functools import partial
 from typing import Final, TypeAlias, TypeVar
 
-from ktui._adapters.client.confirmation.confirm import MAX_TOPICS, MetadataCheck, read_confirmed
-from ktui._adapters.client.confirmation.model import NO_SUCH_TOPIC as NO_SUCH_TOPIC
-from ktui._adapters.client.confirmation.model import Confirmation
-from ktui._adapters.client.confirmation.topics import describe_all, topic_or_none
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.connections.lane import Lane
-from ktui._adapters.client.connections.link import Link
-from ktui._adapters.client.connections.link_pool import LinkPool as LinkPool
-from ktui._adapters.client.connections.pool import BrokerPool
-from ktui._adapters.client.connections.stale_brokers import stale_broker_error
-from ktui._adapters.client.doubt import Doubt
-from ktui._adapters.client.lanes import lane_for
-from ktui._adapters.client.leaders import LeaderMap, LeaderRequest, unknown_topic
-from ktui._adapters.client.requests.api_versions import read_mode
-from ktui._adapters.client.requests.config_values import ConfigValue
-from ktui._adapters.client.requests.find_coordinator import find_coordinator
-from ktui._adapters.client.requests.last_write import max_timestamps
-from ktui._adapters.client.requests.list_offsets import list_offsets, replica_end_offsets
-from ktui._adapters.client.requests.metadata.decoder import MetadataDecoder, NamedMetadata
-from ktui._adapters.client.requests.metadata.header import MetadataHeader
-from ktui._adapters.client.requests.metadata.named import read_named_metadata
-from ktui._adapters.client.requests.metadata.request import fetch_metadata
-from ktui._adapters.client.requests.offsets.chunks import chunk_partitions
-from ktui._adapters.client.requests.offsets.search import search_offsets
-from ktui._adapters.client.requests.topic_configs import (
+from ktui.adapters.client.confirmation.confirm import MAX_TOPICS, MetadataCheck, read_confirmed
+from ktui.adapters.client.confirmation.model import NO_SUCH_TOPIC as NO_SUCH_TOPIC
+from ktui.adapters.client.confirmation.model import Confirmation
+from ktui.adapters.client.confirmation.topics import describe_all, topic_or_none
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.connections.link_pool import LinkPool as LinkPool
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.connections.stale_brokers import stale_broker_error
+from ktui.adapters.client.doubt import Doubt
+from ktui.adapters.client.lanes import lane_for
+from ktui.adapters.client.leaders import LeaderMap, LeaderRequest, unknown_topic
+from ktui.adapters.client.requests.api_versions import read_mode
+from ktui.adapters.client.requests.config_values import ConfigValue
+from ktui.adapters.client.requests.find_coordinator import find_coordinator
+from ktui.adapters.client.requests.last_write import max_timestamps
+from ktui.adapters.client.requests.list_offsets import list_offsets, replica_end_offsets
+from ktui.adapters.client.requests.metadata.decoder import MetadataDecoder, NamedMetadata
+from ktui.adapters.client.requests.metadata.header import MetadataHeader
+from ktui.adapters.client.requests.metadata.named import read_named_metadata
+from ktui.adapters.client.requests.metadata.request import fetch_metadata
+from ktui.adapters.client.requests.offsets.chunks import chunk_partitions
+from ktui.adapters.client.requests.offsets.search import search_offsets
+from ktui.adapters.client.requests.topic_configs import (
     TOPICS_PER_REQUEST,
     describe_topic_configs,
     describe_topic_configs_all,
 )
-from ktui._adapters.client.retries import (
+from ktui.adapters.client.retries import (
     BRIEF_RETRY,
     CONTROLLER_MOVED,
     COORDINATOR_MOVED,
@@ -48,7 +48,7 @@ from ktui._adapters.client.retries import (
     was_not_sent,
     was_rejected,
 )
-from ktui._adapters.client.types import (
+from ktui.adapters.client.types import (
     CoordinatorType,
     OffsetRange,
     OffsetSearch,
@@ -57,13 +57,13 @@ from ktui._adapters.client.types import (
     TopicDescription,
     TopicPartition,
 )
-from ktui._adapters.cluster.health import unhealthy_partitions
-from ktui._adapters.cluster.model import Mode
-from ktui._adapters.cluster.partitions import NO_LEADER
-from ktui._adapters.cluster.topic_names import topic_name_error
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.concurrency import gather_pair
-from ktui._adapters.common.errors import (
+from ktui.adapters.cluster.health import unhealthy_partitions
+from ktui.adapters.cluster.model import Mode
+from ktui.adapters.cluster.partitions import NO_LEADER
+from ktui.adapters.cluster.topic_names import topic_name_error
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.concurrency import gather_pair
+from ktui.adapters.common.errors import (
     AdapterError,
     ConnectError,
     ConnectionLostError,
@@ -71,7 +71,7 @@ from ktui._adapters.common.errors import (
     ProtocolError,
     RequestError,
 )
-from ktui._adapters.common.steps import run_steps
+from ktui.adapters.common.steps import run_steps
 
 T = TypeVar("T")
 Send: TypeAlias = Callable[[Link], Awaitable[T]]
@@ -204,7 +204,7 @@ class KafkaClient:
 
     async def wrong_address(self, broker: int) -> str | None:
         """Return a message if a broker's address leads to another broker. Raises AdapterError without a response."""
-        from ktui._adapters.client.wrong_addresses import check_address
+        from ktui.adapters.client.wrong_addresses import check_address
 
         pool = self._pool
         return await check_address(pool, broker, self._timeout_s) if isinstance(pool, BrokerPool) else None

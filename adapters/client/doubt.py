@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from enum import StrEnum
 
-from ktui._frozen import frozen
+from ktui.frozen import frozen
 
 
 class Verdict(StrEnum):

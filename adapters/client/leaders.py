@@ -8,12 +8,12 @@ from collections.abc import Awaitable, Callable, Collection, Iterable, Mapping, 
 from dataclasses import dataclass
 from typing import Generic, TypeVar
 
-from ktui._adapters.client.protocol.error_codes import ErrorCode, error_for_code
-from ktui._adapters.client.retries import RetryPolicy, pause_s
-from ktui._adapters.client.types import TopicDescription, TopicPartition
-from ktui._adapters.cluster.partitions import NO_LEADER, Column, column
-from ktui._adapters.cluster.topics import Topic
-from ktui._adapters.common.errors import AdapterError, ProtocolError, RequestError
+from ktui.adapters.client.protocol.error_codes import ErrorCode, error_for_code
+from ktui.adapters.client.retries import RetryPolicy, pause_s
+from ktui.adapters.client.types import TopicDescription, TopicPartition
+from ktui.adapters.cluster.partitions import NO_LEADER, Column, column
+from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.common.errors import AdapterError, ProtocolError, RequestError
 
 T = TypeVar("T")
 

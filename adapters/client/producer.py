@@ -12,21 +12,21 @@ from functools import partial
 from itertools import count
 from typing import Final, TypeVar
 
-from ktui._adapters.client.batches.builder import NO_PRODUCER_ID, BatchBuilder, ProducerId
-from ktui._adapters.client.client import KafkaClient, Send, before_change
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.connections.link import Link
-from ktui._adapters.client.connections.timeouts import network_timeout
-from ktui._adapters.client.leaders import LeaderMap
-from ktui._adapters.client.protocol.error_codes import ErrorCode, error_for_code
-from ktui._adapters.client.requests import produce as requests
-from ktui._adapters.client.requests.find_coordinator import find_coordinator
-from ktui._adapters.client.requests.internal_topics import uncreatable_message, uncreatable_topics
-from ktui._adapters.client.retries import NO_RETRY, may_repeat_read, pause_s
-from ktui._adapters.client.types import CoordinatorType, TopicDescription, TopicPartition
-from ktui._adapters.cluster.partitions import NO_LEADER
-from ktui._adapters.cluster.topic_names import TRANSACTION_TOPIC
-from ktui._adapters.common.errors import (
+from ktui.adapters.client.batches.builder import NO_PRODUCER_ID, BatchBuilder, ProducerId
+from ktui.adapters.client.client import KafkaClient, Send, before_change
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.connections.timeouts import network_timeout
+from ktui.adapters.client.leaders import LeaderMap
+from ktui.adapters.client.protocol.error_codes import ErrorCode, error_for_code
+from ktui.adapters.client.requests import produce as requests
+from ktui.adapters.client.requests.find_coordinator import find_coordinator
+from ktui.adapters.client.requests.internal_topics import uncreatable_message, uncreatable_topics
+from ktui.adapters.client.retries import NO_RETRY, may_repeat_read, pause_s
+from ktui.adapters.client.types import CoordinatorType, TopicDescription, TopicPartition
+from ktui.adapters.cluster.partitions import NO_LEADER
+from ktui.adapters.cluster.topic_names import TRANSACTION_TOPIC
+from ktui.adapters.common.errors import (
     AdapterError,
     AuthorizationError,
     ConnectionLostError,

@@ -8,14 +8,14 @@ from collections.abc import Mapping
 from functools import partial
 from typing import Final
 
-from ktui._adapters.client.connections.any_broker import STAGGER_S
-from ktui._adapters.client.connections.blocking.guard import unanswered_brokers
-from ktui._adapters.client.connections.lane import Lane
-from ktui._adapters.client.connections.pool import BrokerPool
-from ktui._adapters.client.connections.race import first_success
-from ktui._adapters.client.requests.cluster_id import brokers_named_at_verification, read_cluster_id
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.errors import AdapterError
+from ktui.adapters.client.connections.any_broker import STAGGER_S
+from ktui.adapters.client.connections.blocking.guard import unanswered_brokers
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.connections.race import first_success
+from ktui.adapters.client.requests.cluster_id import brokers_named_at_verification, read_cluster_id
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import AdapterError
 
 _TIMEOUT_S: Final = 1.0
 _MAX_TRIED: Final = 3

@@ -7,25 +7,25 @@ from collections.abc import Iterable, Mapping, Sequence
 from functools import partial
 from typing import Final, NamedTuple, TypeGuard
 
-from ktui._adapters.client.client import KafkaClient
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.connections.link import Link
-from ktui._adapters.client.fetching.inspection import Probe
-from ktui._adapters.client.fetching.record_set import RecordSet as RecordSet
-from ktui._adapters.client.fetching.verifier import PROBE_RESPONSE_BYTES, FetchVerifier, Replica, Response
-from ktui._adapters.client.leaders import LeaderMap, unknown_topic
-from ktui._adapters.client.protocol.error_codes import ErrorCode, ThrottledError
-from ktui._adapters.client.requests.fetch import FetchedTopic, fetch_error, fetch_topics
-from ktui._adapters.client.requests.fetch_wire import (
+from ktui.adapters.client.client import KafkaClient
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.fetching.inspection import Probe
+from ktui.adapters.client.fetching.record_set import RecordSet as RecordSet
+from ktui.adapters.client.fetching.verifier import PROBE_RESPONSE_BYTES, FetchVerifier, Replica, Response
+from ktui.adapters.client.leaders import LeaderMap, unknown_topic
+from ktui.adapters.client.protocol.error_codes import ErrorCode, ThrottledError
+from ktui.adapters.client.requests.fetch import FetchedTopic, fetch_error, fetch_topics
+from ktui.adapters.client.requests.fetch_wire import (
     FetchOptions,
     PartitionFetch,
     TopicFetch,
 )
-from ktui._adapters.client.requests.list_offsets import local_topic_partitions
-from ktui._adapters.client.retries import RetryPolicy
-from ktui._adapters.client.types import OffsetRange, OffsetSpec, TopicDescription, TopicPartition
-from ktui._adapters.cluster.topics import Topic
-from ktui._adapters.common.errors import AdapterError, RequestError
+from ktui.adapters.client.requests.list_offsets import local_topic_partitions
+from ktui.adapters.client.retries import RetryPolicy
+from ktui.adapters.client.types import OffsetRange, OffsetSpec, TopicDescription, TopicPartition
+from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.common.errors import AdapterError, RequestError
 
 MAX_THROTTLE_S: Final = 3.0
 """How long one fetch waits for a quota by default."""

@@ -10,9 +10,9 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from typing import Final
 
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.client.requests.change_result import ChangeResult
-from ktui._adapters.common.errors import (
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.requests.change_result import ChangeResult
+from ktui.adapters.common.errors import (
     AdapterError,
     AuthenticationError,
     ConnectError,
@@ -20,7 +20,7 @@ from ktui._adapters.common.errors import (
     NoResponseError,
     RequestError,
 )
-from ktui._frozen import frozen
+from ktui.frozen import frozen
 
 CONTROLLER_MOVED: Final = frozenset({ErrorCode.NOT_CONTROLLER})
 COORDINATOR_MOVED: Final = frozenset(

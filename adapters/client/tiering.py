@@ -5,15 +5,15 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Final
 
-from ktui._adapters.client.client import KafkaClient
-from ktui._adapters.client.connections.codec import ApiKey, supports
-from ktui._adapters.client.connections.link import Link
-from ktui._adapters.client.leaders import LeaderMap
-from ktui._adapters.client.requests.list_offsets import known_offsets
-from ktui._adapters.client.requests.offsets.wire import EARLIEST_LOCAL, FIRST_VERSIONS
-from ktui._adapters.client.types import TopicPartition
-from ktui._adapters.cluster.topics import Topic
-from ktui._adapters.common.errors import AdapterError
+from ktui.adapters.client.client import KafkaClient
+from ktui.adapters.client.connections.codec import ApiKey, supports
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.leaders import LeaderMap
+from ktui.adapters.client.requests.list_offsets import known_offsets
+from ktui.adapters.client.requests.offsets.wire import EARLIEST_LOCAL, FIRST_VERSIONS
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.common.errors import AdapterError
 
 NOTHING_LOCAL: Final = 1 << 63
 """The local start of a tiered partition whose broker does not report it."""

@@ -8,10 +8,10 @@ from dataclasses import field
 from enum import IntEnum
 from typing import NamedTuple, TypeAlias
 
-from ktui._adapters.client.doubt import Doubt
-from ktui._adapters.cluster.partitions import Partition
-from ktui._adapters.common.errors import AdapterError
-from ktui._frozen import frozen
+from ktui.adapters.client.doubt import Doubt
+from ktui.adapters.cluster.partitions import Partition
+from ktui.adapters.common.errors import AdapterError
+from ktui.frozen import frozen
 
 TopicPartition: TypeAlias = tuple[str, int]
 """A topic name and a partition index. It is a plain tuple because hot paths build 200,000 of them at a time."""

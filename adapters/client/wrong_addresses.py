@@ -5,13 +5,13 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import Final
 
-from ktui._adapters.client.connections.lane import Lane
-from ktui._adapters.client.connections.link import Link
-from ktui._adapters.client.connections.pool import BrokerPool
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.client.requests.broker_configs import describe_broker_configs
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.errors import AdapterError, ConnectError, NoResponseError, RequestError
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.requests.broker_configs import describe_broker_configs
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import AdapterError, ConnectError, NoResponseError, RequestError
 
 WRONG_ADDRESS_ADVICE: Final = "check the port forwards, the proxy's routes and the profile's addresses"
 _QUICK_TIMEOUT_S: Final = 2.0

@@ -6,9 +6,9 @@ from collections.abc import Collection, Mapping, Sequence
 from dataclasses import field, replace
 from typing import Final
 
-from ktui._adapters.cluster.broker_shares import BrokerShare
-from ktui._adapters.cluster.model import Broker, BrokerState
-from ktui._frozen import mutable
+from ktui.adapters.cluster.broker_shares import BrokerShare
+from ktui.adapters.cluster.model import Broker, BrokerState
+from ktui.frozen import mutable
 
 _DOWN_STATES: Final = {BrokerState.MISSING, BrokerState.FENCED}
 _STARTING_S: Final = 2.0

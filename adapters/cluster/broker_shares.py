@@ -6,9 +6,9 @@ from collections import Counter
 from collections.abc import Iterable, Mapping, Sequence
 from typing import TypeAlias
 
-from ktui._adapters.cluster.partitions import Column, changed_row_columns, column, joined_columns
-from ktui._adapters.cluster.replica_sets import lookup_replicas, preferred_leader_id
-from ktui._frozen import frozen
+from ktui.adapters.cluster.partitions import Column, changed_row_columns, column, joined_columns
+from ktui.adapters.cluster.replica_sets import lookup_replicas, preferred_leader_id
+from ktui.frozen import frozen
 
 
 @frozen

@@ -8,9 +8,9 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import field, replace
 
-from ktui._adapters.cluster.events import ClusterIdentified, SourceName, Stamp
-from ktui._adapters.cluster.model import ClusterSnapshot, Migration, Mode
-from ktui._frozen import mutable
+from ktui.adapters.cluster.events import ClusterIdentified, SourceName, Stamp
+from ktui.adapters.cluster.model import ClusterSnapshot, Migration, Mode
+from ktui.frozen import mutable
 
 
 @mutable

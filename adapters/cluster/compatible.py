@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Final
 
-from ktui._adapters.common.text_only_failures import reports_unsupported
+from ktui.adapters.common.text_only_failures import reports_unsupported
 
 KAFKA_COMPATIBLE: Final = "Kafka-compatible"
 """The `Broker.version` of a server whose API versions match no Apache Kafka release."""

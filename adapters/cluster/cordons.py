@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from ktui._adapters.cluster.model import BrokerState, ClusterSnapshot, LogDirUsage
+from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, LogDirUsage
 
 
 def is_cordoned(directories: Sequence[LogDirUsage]) -> bool:

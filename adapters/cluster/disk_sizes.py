@@ -5,14 +5,14 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import field
 
-from ktui._adapters.cluster.disks.growth import DiskGrowth
-from ktui._adapters.cluster.disks.reassignment_progress import ReassignmentProgressTracker
-from ktui._adapters.cluster.events import LogDirsObserved
-from ktui._adapters.cluster.model import DiskSizes, LogDirUsage
-from ktui._adapters.cluster.partitions import Column, column
-from ktui._adapters.cluster.topics import Topic, TopicMap, changed_topics
-from ktui._adapters.common.ui_priority import ScreenPriority
-from ktui._frozen import mutable
+from ktui.adapters.cluster.disks.growth import DiskGrowth
+from ktui.adapters.cluster.disks.reassignment_progress import ReassignmentProgressTracker
+from ktui.adapters.cluster.events import LogDirsObserved
+from ktui.adapters.cluster.model import DiskSizes, LogDirUsage
+from ktui.adapters.cluster.partitions import Column, column
+from ktui.adapters.cluster.topics import Topic, TopicMap, changed_topics
+from ktui.adapters.common.ui_priority import ScreenPriority
+from ktui.frozen import mutable
 
 
 @mutable

@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Mapping
 
-from ktui._adapters.cluster.health import select_partitions_to_classify
-from ktui._adapters.cluster.partitions import NO_LEADER, Partition, can_elect_preferred
-from ktui._adapters.cluster.replica_sets import lookup_replicas
-from ktui._adapters.cluster.topics import TopicMap
+from ktui.adapters.cluster.health import select_partitions_to_classify
+from ktui.adapters.cluster.partitions import NO_LEADER, Partition, can_elect_preferred
+from ktui.adapters.cluster.replica_sets import lookup_replicas
+from ktui.adapters.cluster.topics import TopicMap
 
 
 def has_displaced_leader(partition: Partition) -> bool:

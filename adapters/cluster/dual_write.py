@@ -8,8 +8,8 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import Final
 
-from ktui._adapters.cluster.model import REASSIGNMENTS, VERSIONS, BrokerState, ClusterSnapshot, Mode
-from ktui._adapters.common.errors import FailureKind
+from ktui.adapters.cluster.model import REASSIGNMENTS, VERSIONS, BrokerState, ClusterSnapshot, Mode
+from ktui.adapters.common.errors import FailureKind
 
 MAX_WRITE_AGE_S: Final = 15.0
 """The age up to which ZooKeeper's copy of the metadata counts as current. It is read every five seconds."""

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import TypeAlias
 
-from ktui._frozen import frozen
+from ktui.frozen import frozen
 
 
 @frozen

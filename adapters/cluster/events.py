@@ -10,8 +10,8 @@ from dataclasses import field
 from enum import Enum, StrEnum
 from typing import Final
 
-from ktui._adapters.cluster.elections import CandidatesByTopic
-from ktui._adapters.cluster.model import (
+from ktui.adapters.cluster.elections import CandidatesByTopic
+from ktui.adapters.cluster.model import (
     Broker,
     Controller,
     ControllerProbe,
@@ -20,11 +20,11 @@ from ktui._adapters.cluster.model import (
     Mode,
     Quorum,
 )
-from ktui._adapters.cluster.partitions import Partition, TableDelta
-from ktui._adapters.cluster.reassigning import AddingReplicas
-from ktui._adapters.cluster.topics import TopicSettings
-from ktui._adapters.common.errors import FailureKind
-from ktui._frozen import frozen
+from ktui.adapters.cluster.partitions import Partition, TableDelta
+from ktui.adapters.cluster.reassigning import AddingReplicas
+from ktui.adapters.cluster.topics import TopicSettings
+from ktui.adapters.common.errors import FailureKind
+from ktui.frozen import frozen
 
 SENSITIVE: Final = "***"
 """The placeholder for a config value that must not be shown."""

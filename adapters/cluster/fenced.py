@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from ktui._adapters.cluster.model import BrokerState, ClusterSnapshot, Mode
+from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, Mode
 
 
 def fenced_brokers(snapshot: ClusterSnapshot) -> set[int]:

@@ -11,7 +11,7 @@ from itertools import accumulate, compress, islice, repeat
 from operator import attrgetter
 from typing import TypeAlias
 
-from ktui._adapters.cluster.partitions import (
+from ktui.adapters.cluster.partitions import (
     NO_LEADER,
     Column,
     Partition,
@@ -22,8 +22,8 @@ from ktui._adapters.cluster.partitions import (
     raw_column,
     unpack_changed_rows,
 )
-from ktui._adapters.cluster.replica_sets import lookup_replicas, preferred_leader_column
-from ktui._frozen import frozen
+from ktui.adapters.cluster.replica_sets import lookup_replicas, preferred_leader_column
+from ktui.frozen import frozen
 
 
 class PartitionClass(StrEnum):

@@ -7,11 +7,11 @@ from itertools import starmap
 from typing import Final, NamedTuple
 from weakref import WeakKeyDictionary
 
-from ktui._adapters.cluster.health import PartitionClass
-from ktui._adapters.cluster.partitions import NO_LEADER, Column, joined_columns
-from ktui._adapters.cluster.problems.replica_deficits import count_deficits
-from ktui._adapters.cluster.replica_sets import UNREPORTED_REPLICA_SET, lookup_replicas
-from ktui._adapters.cluster.topics import Topic, TopicChunk, TopicMap
+from ktui.adapters.cluster.health import PartitionClass
+from ktui.adapters.cluster.partitions import NO_LEADER, Column, joined_columns
+from ktui.adapters.cluster.problems.replica_deficits import count_deficits
+from ktui.adapters.cluster.replica_sets import UNREPORTED_REPLICA_SET, lookup_replicas
+from ktui.adapters.cluster.topics import Topic, TopicChunk, TopicMap
 
 
 class _Replicas(NamedTuple):

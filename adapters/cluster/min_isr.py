@@ -11,7 +11,7 @@ import re
 from collections.abc import Iterable
 from typing import Final
 
-from ktui._adapters.cluster.compatible import KAFKA_COMPATIBLE
+from ktui.adapters.cluster.compatible import KAFKA_COMPATIBLE
 
 _FIRST_LENIENT_RELEASE: Final = (3, 7)
 _RELEASE_PATTERN: Final = re.compile(r"(\d+)\.(\d+)")

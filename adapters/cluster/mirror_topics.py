@@ -8,7 +8,7 @@ from enum import StrEnum
 from itertools import accumulate
 from typing import Final, NamedTuple
 
-from ktui._adapters.cluster.topics import TopicMap
+from ktui.adapters.cluster.topics import TopicMap
 
 
 class MirrorLog(StrEnum):

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from ktui._adapters.cluster.model import (
+from ktui.adapters.cluster.model import (
     HUNG,
     MISSING_LISTENER,
     NEVER_REACHED,

@@ -11,14 +11,14 @@ from dataclasses import field
 from enum import StrEnum
 from typing import Final
 
-from ktui._adapters.cluster.broker_shares import BrokerShare
-from ktui._adapters.cluster.compatible import KAFKA_COMPATIBLE, is_unsupported_reason
-from ktui._adapters.cluster.elections import CandidatesByTopic, UncleanByTopic
-from ktui._adapters.cluster.min_isr import min_isr_strictness
-from ktui._adapters.cluster.topics import TopicMap
-from ktui._adapters.common.errors import AdapterError, FailureKind
-from ktui._adapters.common.text_only_failures import reports_denial
-from ktui._frozen import frozen
+from ktui.adapters.cluster.broker_shares import BrokerShare
+from ktui.adapters.cluster.compatible import KAFKA_COMPATIBLE, is_unsupported_reason
+from ktui.adapters.cluster.elections import CandidatesByTopic, UncleanByTopic
+from ktui.adapters.cluster.min_isr import min_isr_strictness
+from ktui.adapters.cluster.topics import TopicMap
+from ktui.adapters.common.errors import AdapterError, FailureKind
+from ktui.adapters.common.text_only_failures import reports_denial
+from ktui.frozen import frozen
 
 
 class Mode(StrEnum):

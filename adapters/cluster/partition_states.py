@@ -11,14 +11,14 @@ from dataclasses import replace
 from enum import StrEnum
 from typing import NamedTuple
 
-from ktui._adapters.cluster.health import PartitionClass, PartitionHealth, is_isr_short
-from ktui._adapters.cluster.misreported_brokers import absent_brokers, brokers_without_listener
-from ktui._adapters.cluster.model import REASSIGNMENTS, ClusterSnapshot
-from ktui._adapters.cluster.partitions import NO_LEADER, Column, Partition, column, partitions
-from ktui._adapters.cluster.problems.node_states import NodeCondition, brokers_in
-from ktui._adapters.cluster.problems.replica_deficits import UNWRITABLE_CLASSES
-from ktui._adapters.cluster.problems.stalls import Stalls, count_stalled
-from ktui._adapters.cluster.topics import Topic, table_to_classify
+from ktui.adapters.cluster.health import PartitionClass, PartitionHealth, is_isr_short
+from ktui.adapters.cluster.misreported_brokers import absent_brokers, brokers_without_listener
+from ktui.adapters.cluster.model import REASSIGNMENTS, ClusterSnapshot
+from ktui.adapters.cluster.partitions import NO_LEADER, Column, Partition, column, partitions
+from ktui.adapters.cluster.problems.node_states import NodeCondition, brokers_in
+from ktui.adapters.cluster.problems.replica_deficits import UNWRITABLE_CLASSES
+from ktui.adapters.cluster.problems.stalls import Stalls, count_stalled
+from ktui.adapters.cluster.topics import Topic, table_to_classify
 
 
 class State(StrEnum):

@@ -14,13 +14,13 @@ from itertools import chain, compress
 from operator import lt
 from typing import Final, NamedTuple, TypeAlias, get_args
 
-from ktui._adapters.cluster.replica_sets import (
+from ktui.adapters.cluster.replica_sets import (
     EMPTY_REPLICA_SET,
     UNREPORTED_REPLICA_SET,
     intern_replicas,
     lookup_replicas,
 )
-from ktui._frozen import frozen
+from ktui.frozen import frozen
 
 NO_LEADER: Final = -1
 NOT_LOADED: Final = -2

@@ -6,11 +6,11 @@ from collections.abc import Iterator, Mapping
 from dataclasses import field
 from typing import Final
 
-from ktui._adapters.cluster.health import ALL_HEALTHY, PartitionClass
-from ktui._adapters.cluster.reducer_checkpoint import UnhealthyPartition
-from ktui._adapters.cluster.topics import Topic, TopicMap, TopicSettings, changed_topics
-from ktui._adapters.common.ui_priority import ScreenPriority
-from ktui._frozen import mutable
+from ktui.adapters.cluster.health import ALL_HEALTHY, PartitionClass
+from ktui.adapters.cluster.reducer_checkpoint import UnhealthyPartition
+from ktui.adapters.cluster.topics import Topic, TopicMap, TopicSettings, changed_topics
+from ktui.adapters.common.ui_priority import ScreenPriority
+from ktui.frozen import mutable
 
 KnownProblems = dict[int, tuple[PartitionClass, float | None]]
 """The class of each unhealthy partition and the time when it was first seen, by partition index."""

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Final
 
-from ktui._adapters.cluster.events import SENSITIVE
+from ktui.adapters.cluster.events import SENSITIVE
 
 _SECRET_WORDS: Final = (
     "password", "secret", "jaas", "keystore", "truststore", "credential", "token", "private", "scram",

@@ -6,11 +6,11 @@ from collections.abc import Mapping, Sequence
 from dataclasses import field
 from typing import NamedTuple
 
-from ktui._adapters.cluster.elections import UncleanByTopic
-from ktui._adapters.cluster.events import ClusterEvent
-from ktui._adapters.cluster.health import PartitionClass
-from ktui._adapters.cluster.model import Broker, Controller
-from ktui._frozen import frozen
+from ktui.adapters.cluster.elections import UncleanByTopic
+from ktui.adapters.cluster.events import ClusterEvent
+from ktui.adapters.cluster.health import PartitionClass
+from ktui.adapters.cluster.model import Broker, Controller
+from ktui.frozen import frozen
 
 
 class UnhealthyPartition(NamedTuple):

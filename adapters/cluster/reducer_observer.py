@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping, Sequence
 from typing import TypeAlias
 
-from ktui._adapters.cluster.elections import CandidatesByTopic, UncleanByTopic
-from ktui._adapters.cluster.events import (
+from ktui.adapters.cluster.elections import CandidatesByTopic, UncleanByTopic
+from ktui.adapters.cluster.events import (
     AclsChanged,
     ConfigsChanged,
     FeaturesChanged,
@@ -15,9 +15,9 @@ from ktui._adapters.cluster.events import (
     SourceState,
     Stamp,
 )
-from ktui._adapters.cluster.model import ClusterSnapshot, Controller, Mode, Quorum
-from ktui._adapters.cluster.source_topics import TopicDiff
-from ktui._adapters.cluster.topics import TopicMap, TopicSettings
+from ktui.adapters.cluster.model import ClusterSnapshot, Controller, Mode, Quorum
+from ktui.adapters.cluster.source_topics import TopicDiff
+from ktui.adapters.cluster.topics import TopicMap, TopicSettings
 
 TopicChangesBySource: TypeAlias = Mapping[SourceName, tuple[TopicMap, Sequence[TopicDiff]]]
 """For each source, all topics before an event, and the topics that the event changed."""

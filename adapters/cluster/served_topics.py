@@ -11,17 +11,17 @@ from collections.abc import Collection, Mapping
 from itertools import compress, count
 from typing import Final
 
-from ktui._adapters.cluster.broker_shares import EMPTY_SHARE, BrokerShare, Shares, in_sync_counts
-from ktui._adapters.cluster.partitions import (
+from ktui.adapters.cluster.broker_shares import EMPTY_SHARE, BrokerShare, Shares, in_sync_counts
+from ktui.adapters.cluster.partitions import (
     NO_LEADER,
     NOT_LOADED,
     Column,
     joined_columns,
     with_leaders_and_isr,
 )
-from ktui._adapters.cluster.replica_sets import intern_replicas, lookup_replicas, membership_mask
-from ktui._adapters.cluster.topics import Topic, TopicChunk, TopicMap
-from ktui._adapters.common.ui_priority import ScreenPriority
+from ktui.adapters.cluster.replica_sets import intern_replicas, lookup_replicas, membership_mask
+from ktui.adapters.cluster.topics import Topic, TopicChunk, TopicMap
+from ktui.adapters.common.ui_priority import ScreenPriority
 
 
 class ServedTopics:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Collection, Sequence
 from typing import Protocol
 
-from ktui._adapters.cluster.events import ClusterEvent, SourceName
+from ktui.adapters.cluster.events import ClusterEvent, SourceName
 
 
 class EventSink(Protocol):

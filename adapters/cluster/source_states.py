@@ -6,12 +6,12 @@ from collections.abc import Iterable
 from dataclasses import field, replace
 from typing import Final
 
-from ktui._adapters.cluster.events import SourceName, SourceState
-from ktui._adapters.cluster.model import LEFT_ZOOKEEPER, NO_BROKER, Broker, BrokerState, Mode, ReadFailure
-from ktui._adapters.cluster.source_topics import SourceTopics
-from ktui._adapters.common.errors import FailureKind
-from ktui._adapters.common.ui_priority import ScreenPriority
-from ktui._frozen import mutable
+from ktui.adapters.cluster.events import SourceName, SourceState
+from ktui.adapters.cluster.model import LEFT_ZOOKEEPER, NO_BROKER, Broker, BrokerState, Mode, ReadFailure
+from ktui.adapters.cluster.source_topics import SourceTopics
+from ktui.adapters.common.errors import FailureKind
+from ktui.adapters.common.ui_priority import ScreenPriority
+from ktui.frozen import mutable
 
 SOURCE_PRIORITY: Final = (SourceName.METADATA_LOG, SourceName.ZOOKEEPER, SourceName.POLL)
 

@@ -7,8 +7,8 @@ from dataclasses import field, replace
 from types import MappingProxyType
 from typing import Final, NamedTuple, TypeVar
 
-from ktui._adapters.cluster.broker_shares import update_broker_shares
-from ktui._adapters.cluster.events import (
+from ktui.adapters.cluster.broker_shares import update_broker_shares
+from ktui.adapters.cluster.events import (
     HealthHint,
     PartitionsChanged,
     SourceName,
@@ -16,8 +16,8 @@ from ktui._adapters.cluster.events import (
     TopicsReplaced,
     TopicState,
 )
-from ktui._adapters.cluster.health import update_health
-from ktui._adapters.cluster.partitions import (
+from ktui.adapters.cluster.health import update_health
+from ktui.adapters.cluster.partitions import (
     Column,
     TableDelta,
     changed_rows,
@@ -27,10 +27,10 @@ from ktui._adapters.cluster.partitions import (
     partition_at,
     with_partitions,
 )
-from ktui._adapters.cluster.reassigning import AddingReplicas
-from ktui._adapters.cluster.topics import UNKNOWN_SETTINGS, Topic, TopicMap, TopicSettings, table_to_count
-from ktui._adapters.common.ui_priority import ScreenPriority
-from ktui._frozen import mutable
+from ktui.adapters.cluster.reassigning import AddingReplicas
+from ktui.adapters.cluster.topics import UNKNOWN_SETTINGS, Topic, TopicMap, TopicSettings, table_to_count
+from ktui.adapters.common.ui_priority import ScreenPriority
+from ktui.frozen import mutable
 
 T = TypeVar("T")
 

@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Collection
 from typing import Final
 
-from ktui._adapters.cluster.model import Broker, BrokerState, ClusterSnapshot
-from ktui._adapters.cluster.partitions import Column, column
-from ktui._adapters.cluster.topics import Topic
+from ktui.adapters.cluster.model import Broker, BrokerState, ClusterSnapshot
+from ktui.adapters.cluster.partitions import Column, column
+from ktui.adapters.cluster.topics import Topic
 
 LOG_DIRS: Final = "log dirs"
 """The `what` of the failure reported when a broker does not describe its log directories."""

@@ -14,8 +14,8 @@ from itertools import accumulate, chain, compress
 from operator import attrgetter, is_not
 from typing import Final
 
-from ktui._adapters.cluster.broker_shares import Shares, count_broker_shares
-from ktui._adapters.cluster.health import (
+from ktui.adapters.cluster.broker_shares import Shares, count_broker_shares
+from ktui.adapters.cluster.health import (
     ALL_HEALTHY,
     PartitionClass,
     PartitionHealth,
@@ -26,11 +26,11 @@ from ktui._adapters.cluster.health import (
     sum_health,
     unhealthy_partitions,
 )
-from ktui._adapters.cluster.partitions import Column, Partition, column, count_partitions, partition_at
-from ktui._adapters.cluster.reassigning import AddingReplicas, is_copying, with_full_isr
-from ktui._adapters.cluster.replica_sets import lookup_replicas
-from ktui._adapters.cluster.topic_names import KAFKA_TOPICS
-from ktui._frozen import frozen
+from ktui.adapters.cluster.partitions import Column, Partition, column, count_partitions, partition_at
+from ktui.adapters.cluster.reassigning import AddingReplicas, is_copying, with_full_isr
+from ktui.adapters.cluster.replica_sets import lookup_replicas
+from ktui.adapters.cluster.topic_names import KAFKA_TOPICS
+from ktui.frozen import frozen
 
 CHUNK_SIZE: Final = 256
 """The number of topics in a new chunk. A chunk is split when it exceeds twice this size."""
@@ -93,7 +93,7 @@ class Topic:
     """The 16-byte topic ID, or None if the cluster has no topic IDs."""
     is_internal: bool
     table: bytes
-    """The packed partition table, as defined in `ktui._adapters.cluster.partitions`."""
+    """The packed partition table, as defined in `ktui.adapters.cluster.partitions`."""
     settings: TopicSettings = UNKNOWN_SETTINGS
     moving: tuple[int, ...] = ()
     """The indexes of the partitions that are being reassigned."""

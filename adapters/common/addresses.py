@@ -7,7 +7,7 @@ import re
 from dataclasses import dataclass
 from typing import Final
 
-from ktui._adapters.common.errors import ConfigError
+from ktui.adapters.common.errors import ConfigError
 
 _SEPARATORS: Final = re.compile(r"[\s,;\ufeff\u200b]+")
 """The separators between addresses, including zero-width characters that come with text copied from files and

@@ -6,9 +6,9 @@ from collections.abc import Sequence
 from enum import StrEnum
 from typing import Final
 
-from ktui._adapters.common.decoded_text import RecordPart
-from ktui._adapters.common.topic_patterns import matches
-from ktui._frozen import frozen
+from ktui.adapters.common.decoded_text import RecordPart
+from ktui.adapters.common.topic_patterns import matches
+from ktui.frozen import frozen
 
 
 class DataFormat(StrEnum):

@@ -7,7 +7,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from enum import StrEnum
 
-from ktui._adapters.common.text_only_failures import reports_refusal, reports_timeout
+from ktui.adapters.common.text_only_failures import reports_refusal, reports_timeout
 
 
 class ConnectStep(StrEnum):

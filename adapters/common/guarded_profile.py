@@ -6,7 +6,7 @@ import shlex
 from typing import TYPE_CHECKING, NamedTuple
 
 if TYPE_CHECKING:
-    from ktui._adapters.common.masking import MaskRule
+    from ktui.adapters.common.masking import MaskRule
 
 
 class GuardedProfile(NamedTuple):

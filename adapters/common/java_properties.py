@@ -8,15 +8,15 @@ from dataclasses import field
 from pathlib import Path
 from typing import Final
 
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.common.text_files import (
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.common.text_files import (
     UTF_8_BOM,
     decode_text_file,
     is_utf_16,
     read_bytes,
     typographic_quote_message,
 )
-from ktui._frozen import frozen
+from ktui.frozen import frozen
 
 _MAX_FILE_BYTES: Final = 1 << 20
 _TRIM_CHARACTERS: Final = "".join(map(chr, range(33)))

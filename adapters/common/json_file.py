@@ -7,8 +7,8 @@ from collections import Counter
 from pathlib import Path
 from typing import Any, Final
 
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.common.text_files import read_text
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.common.text_files import read_text
 
 _EXCERPT_LENGTH: Final = 80
 """The number of characters of an invalid object that an error quotes, so that the user can find it."""

@@ -8,8 +8,8 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Final
 
-from ktui._adapters.common.atomic_file import write_atomically
-from ktui._adapters.common.suggestions import unbroken
+from ktui.adapters.common.atomic_file import write_atomically
+from ktui.adapters.common.suggestions import unbroken
 
 _MAX_AGE_S: Final = 30 * 86_400
 """The age after which an interrupted attempt is too old to be worth mentioning."""

@@ -8,17 +8,17 @@ from dataclasses import replace
 from functools import lru_cache
 from typing import Any, Final
 
-from ktui._adapters.common.decoded_text import DecodedText, RecordPart, TextForm
-from ktui._adapters.common.exact_json import (
+from ktui.adapters.common.decoded_text import DecodedText, RecordPart, TextForm
+from ktui.adapters.common.exact_json import (
     DuplicateFieldError,
     dump_exact_json,
     parse_json,
     parse_json_last_wins,
 )
-from ktui._adapters.common.topic_patterns import matches
-from ktui._adapters.parsing.json_field_syntax import parse_field_path
-from ktui._adapters.parsing.json_fields import PathStep, RecursiveStep, WildcardStep
-from ktui._frozen import frozen
+from ktui.adapters.common.topic_patterns import matches
+from ktui.adapters.parsing.json_field_syntax import parse_field_path
+from ktui.adapters.parsing.json_fields import PathStep, RecursiveStep, WildcardStep
+from ktui.frozen import frozen
 
 MASK: Final = "***"
 _WORD_SEPARATORS: Final = re.compile("[_-]")

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from ktui._adapters.common.secret import Secret
+from ktui.adapters.common.secret import Secret
 
 
 def describe_stray_whitespace(password: Secret) -> str | None:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from enum import IntEnum
 
-from ktui._adapters.common.errors import RequestError
+from ktui.adapters.common.errors import RequestError
 
 
 class PreconditionError(RequestError):

@@ -14,7 +14,7 @@ from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 if TYPE_CHECKING:
-    from ktui._adapters.common.last_attempt import LastAttempt
+    from ktui.adapters.common.last_attempt import LastAttempt
 
 _GRACE_S: Final = 4.0
 """The time that cancelled work has to end an open transaction and to write its audit line."""

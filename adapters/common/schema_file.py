@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Sequence
 from pathlib import PurePath
 
-from ktui._adapters.common.decoded_text import RecordPart
-from ktui._adapters.common.topic_patterns import matches
-from ktui._frozen import frozen
+from ktui.adapters.common.decoded_text import RecordPart
+from ktui.adapters.common.topic_patterns import matches
+from ktui.frozen import frozen
 
 
 @frozen

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Final
 
-from ktui._adapters.common.decoded_text import RecordPart
+from ktui.adapters.common.decoded_text import RecordPart
 
 MAGIC: Final = 0
 PREFIX: Final = 5

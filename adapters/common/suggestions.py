@@ -12,7 +12,7 @@ from contextlib import contextmanager
 from contextvars import ContextVar
 from typing import Final, NamedTuple
 
-from ktui._adapters.common.shell_words import join_ktui_args
+from ktui.adapters.common.shell_words import join_ktui_args
 
 CONNECT_OPTION: Final = "--kafka-connect"
 _MAX_REMEMBERED: Final = 2_000

@@ -8,8 +8,8 @@ import re
 from pathlib import Path
 from typing import Any, Final
 
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.common.formats import format_limit
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.common.formats import format_limit
 
 UTF_8_BOM: Final = codecs.BOM_UTF8
 """The byte-order mark that Notepad and Excel put at the start of UTF-8 files."""

@@ -12,7 +12,7 @@ from collections.abc import Iterable, Iterator
 from selectors import DefaultSelector, SelectorKey
 from typing import Final, TypeVar
 
-from ktui._adapters.common.idle_ui import UI_OF_LOOP
+from ktui.adapters.common.idle_ui import UI_OF_LOOP
 
 T = TypeVar("T")
 

@@ -8,9 +8,9 @@ import urllib.parse
 from collections.abc import Iterable
 from typing import Final
 
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.common.secret import Secret
-from ktui._frozen import frozen
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.common.secret import Secret
+from ktui.frozen import frozen
 
 _URL_SEPARATOR: Final = re.compile(r"[\s,]*,[\s,]*(?=https?://)")
 """A comma that is followed by another URL. Other commas may be part of a password."""

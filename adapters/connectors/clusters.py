@@ -8,12 +8,12 @@ from functools import partial
 from itertools import chain
 from typing import Any, Final, TypeVar
 
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.common.errors import AdapterError, ConfigError, NoResponseError, RequestError
-from ktui._adapters.common.request_errors import PreconditionError
-from ktui._adapters.connectors.model import NO_ADDRESS, Connector, deduplicate_clusters, mark_duplicate_names
-from ktui._adapters.connectors.worker import NOT_FOUND, ConnectWorker
-from ktui._frozen import frozen
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.errors import AdapterError, ConfigError, NoResponseError, RequestError
+from ktui.adapters.common.request_errors import PreconditionError
+from ktui.adapters.connectors.model import NO_ADDRESS, Connector, deduplicate_clusters, mark_duplicate_names
+from ktui.adapters.connectors.worker import NOT_FOUND, ConnectWorker
+from ktui.frozen import frozen
 
 STRAGGLER_TIMEOUT_S: Final = 3.0
 """The time to wait for the remaining workers after the first one has responded."""

@@ -7,13 +7,13 @@ import re
 from pathlib import Path
 from typing import Final
 
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.common.java_properties import read_properties
-from ktui._adapters.common.json_file import parse_json_document, read_json
-from ktui._adapters.common.secret import Secret
-from ktui._adapters.common.text_files import read_text
-from ktui._adapters.connectors.configuration import ConfigSecrets
-from ktui._adapters.connectors.model import PAUSED, RUNNING, STOPPED
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.common.java_properties import read_properties
+from ktui.adapters.common.json_file import parse_json_document, read_json
+from ktui.adapters.common.secret import Secret
+from ktui.adapters.common.text_files import read_text
+from ktui.adapters.connectors.configuration import ConfigSecrets
+from ktui.adapters.connectors.model import PAUSED, RUNNING, STOPPED
 
 _INITIAL_STATE: Final = "initial_state"
 INITIAL_STATES: Final = (RUNNING, PAUSED, STOPPED)

@@ -6,11 +6,11 @@ from collections.abc import Collection, Mapping
 from dataclasses import field
 from typing import Any, Final
 
-from ktui._adapters.common.errors import ConfigError, RequestError
-from ktui._adapters.common.masking import MASK
-from ktui._adapters.common.secret import Secret
-from ktui._adapters.connectors.secrets import has_masked_credentials, mask_config, mask_secrets
-from ktui._frozen import frozen
+from ktui.adapters.common.errors import ConfigError, RequestError
+from ktui.adapters.common.masking import MASK
+from ktui.adapters.common.secret import Secret
+from ktui.adapters.connectors.secrets import has_masked_credentials, mask_config, mask_secrets
+from ktui.frozen import frozen
 
 ConfigSecrets = Mapping[str, Secret]
 """Config values by name. Every value is a `Secret`, so that none is logged or stored by accident."""

@@ -8,16 +8,16 @@ import re
 from collections.abc import AsyncIterator, Callable, Mapping
 from typing import Final, NamedTuple
 
-from ktui._adapters.client.client import KafkaClient
-from ktui._adapters.client.connections.pool import BrokerPool
-from ktui._adapters.client.reader import PartitionReader
-from ktui._adapters.client.types import TopicPartition
-from ktui._adapters.cluster.model import ClusterSnapshot
-from ktui._adapters.common.errors import AdapterError
-from ktui._adapters.connectors.model import Connector
-from ktui._adapters.groups.model import PartitionOffset
-from ktui._adapters.groups.oneshot import GroupReader
-from ktui._adapters.records.reading.record_stream import RecordStream
+from ktui.adapters.client.client import KafkaClient
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.reader import PartitionReader
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.connectors.model import Connector
+from ktui.adapters.groups.model import PartitionOffset
+from ktui.adapters.groups.oneshot import GroupReader
+from ktui.adapters.records.reading.record_stream import RecordStream
 
 _TOPIC: Final = r"'?(?P<topic>[\w.-]+)'?"
 _LOCATION_PATTERNS: Final = tuple(

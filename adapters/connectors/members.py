@@ -14,13 +14,13 @@ from dataclasses import replace
 from typing import Final
 from urllib.parse import urlsplit
 
-from ktui._adapters.client.client import KafkaClient, LinkPool
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.cluster.model import BrokerState, ClusterSnapshot
-from ktui._adapters.common.errors import AdapterError
-from ktui._adapters.connectors.model import RUNNING, UNASSIGNED, Connector
-from ktui._adapters.groups.requests.connect_groups import PROTOCOL, connect_workers
-from ktui._adapters.groups.requests.list_groups import list_groups
+from ktui.adapters.client.client import KafkaClient, LinkPool
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
+from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.connectors.model import RUNNING, UNASSIGNED, Connector
+from ktui.adapters.groups.requests.connect_groups import PROTOCOL, connect_workers
+from ktui.adapters.groups.requests.list_groups import list_groups
 
 _RESPONSE_TIMEOUT_S: Final = 3.0
 _LIST_INTERVAL_S: Final = 60.0

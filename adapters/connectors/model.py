@@ -8,9 +8,9 @@ from dataclasses import dataclass, field, replace
 from functools import cached_property
 from typing import Final
 
-from ktui._adapters.common.secret import Secret
-from ktui._adapters.connectors.topic_pattern import topic_pattern
-from ktui._frozen import frozen
+from ktui.adapters.common.secret import Secret
+from ktui.adapters.connectors.topic_pattern import topic_pattern
+from ktui.frozen import frozen
 
 RUNNING: Final = "RUNNING"
 PAUSED: Final = "PAUSED"

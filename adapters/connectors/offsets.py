@@ -8,11 +8,11 @@ from collections.abc import Iterable, Mapping, Sequence
 from pathlib import Path
 from typing import Any, Final
 
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.common.json_file import read_json
-from ktui._adapters.connectors.secrets import mask_credentials
-from ktui._adapters.tunnels.redaction import redact_url_credentials
-from ktui._frozen import frozen
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.common.json_file import read_json
+from ktui.adapters.connectors.secrets import mask_credentials
+from ktui.adapters.tunnels.redaction import redact_url_credentials
+from ktui.frozen import frozen
 
 _TOPIC, _PARTITION, _OFFSET = "kafka_topic", "kafka_partition", "kafka_offset"
 _MASKED_CREDENTIALS: Final = "://***@"

@@ -11,18 +11,18 @@ from functools import partial
 from itertools import chain, combinations
 from typing import Final
 
-from ktui._adapters.common.errors import AdapterError
-from ktui._adapters.connectors.model import (
+from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.connectors.model import (
     Connector,
     ConnectorsSnapshot,
     have_common_connector,
     is_same_listing,
     mark_duplicate_names,
 )
-from ktui._adapters.connectors.state_times import InstanceId, StateTimes
-from ktui._adapters.connectors.worker import ConnectWorker
+from ktui.adapters.connectors.state_times import InstanceId, StateTimes
+from ktui.adapters.connectors.worker import ConnectWorker
 
-log = logging.getLogger("ktui.adapters.connectors.poller")
+log = logging.getLogger(__name__)
 
 POLL_INTERVAL_S: Final = 2.0
 _IDLE_FACTOR: Final = 3

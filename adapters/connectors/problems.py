@@ -7,9 +7,9 @@ from functools import lru_cache
 from math import inf
 from typing import Final
 
-from ktui._adapters.connectors.causes import summarize_trace
-from ktui._adapters.connectors.model import FAILED, UNASSIGNED, Connector, ConnectorsSnapshot
-from ktui._adapters.problems.model import (
+from ktui.adapters.connectors.causes import summarize_trace
+from ktui.adapters.connectors.model import FAILED, UNASSIGNED, Connector, ConnectorsSnapshot
+from ktui.adapters.problems.model import (
     NO_EFFECT,
     Problem,
     ProblemImpact,

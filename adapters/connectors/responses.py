@@ -8,7 +8,7 @@ from collections.abc import Collection, Mapping
 from functools import cache
 from typing import Any, Final
 
-from ktui._adapters.common.errors import (
+from ktui.adapters.common.errors import (
     AdapterError,
     AuthorizationError,
     ConnectionLostError,
@@ -16,10 +16,10 @@ from ktui._adapters.common.errors import (
     RequestError,
     UnknownOutcomeError,
 )
-from ktui._adapters.connectors.model import FAILED, SINK, Connector, ConnectorTask
-from ktui._adapters.connectors.secrets import mask_config, mask_secrets
-from ktui._adapters.connectors.topic_pattern import topic_pattern
-from ktui._adapters.tunnels.http_responses import HttpFailure, classify_failure
+from ktui.adapters.connectors.model import FAILED, SINK, Connector, ConnectorTask
+from ktui.adapters.connectors.secrets import mask_config, mask_secrets
+from ktui.adapters.connectors.topic_pattern import topic_pattern
+from ktui.adapters.tunnels.http_responses import HttpFailure, classify_failure
 
 REBALANCING: Final = "REBALANCING"
 NO_SUCH_CLASS: Final = "Failed to find any class"

@@ -6,7 +6,7 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import NamedTuple, TypeAlias
 
-from ktui._adapters.connectors.model import Connector
+from ktui.adapters.connectors.model import Connector
 
 InstanceId: TypeAlias = tuple[str, int | None]
 """A connector name and a task ID, or None for the connector instance itself."""

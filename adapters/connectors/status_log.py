@@ -13,15 +13,15 @@ from collections import defaultdict
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Final, NamedTuple
 
-from ktui._adapters.client.client import KafkaClient
-from ktui._adapters.client.connections.pool import BrokerPool
-from ktui._adapters.client.reader import PartitionReader
-from ktui._adapters.cluster.topics import TopicMap
-from ktui._adapters.common.errors import AdapterError
-from ktui._adapters.connectors.model import Connector
-from ktui._adapters.connectors.state_times import InstanceId, with_state_times
-from ktui._adapters.records.partitioning.partitioners import partition_for_key
-from ktui._adapters.records.reading.record_stream import RecordStream
+from ktui.adapters.client.client import KafkaClient
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.reader import PartitionReader
+from ktui.adapters.cluster.topics import TopicMap
+from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.connectors.model import Connector
+from ktui.adapters.connectors.state_times import InstanceId, with_state_times
+from ktui.adapters.records.partitioning.partitioners import partition_for_key
+from ktui.adapters.records.reading.record_stream import RecordStream
 
 _STATUS_TOPIC_NAME: Final = re.compile(r"connect.*status", re.IGNORECASE)
 _MAX_TOPICS: Final = 5

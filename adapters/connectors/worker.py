@@ -16,32 +16,32 @@ from functools import partial
 from typing import Any, Final, NamedTuple, TypeVar
 from urllib.parse import quote
 
-from ktui._adapters.authentication.security import TlsSettings
-from ktui._adapters.authentication.tls import create_https_context
-from ktui._adapters.common.daemon_thread import start
-from ktui._adapters.common.errors import ConnectionLostError, NoResponseError, ProtocolError, RequestError
-from ktui._adapters.common.secret import Secret
-from ktui._adapters.common.web_address import WebAddress
-from ktui._adapters.connectors.configuration import (
+from ktui.adapters.authentication.security import TlsSettings
+from ktui.adapters.authentication.tls import create_https_context
+from ktui.adapters.common.daemon_thread import start
+from ktui.adapters.common.errors import ConnectionLostError, NoResponseError, ProtocolError, RequestError
+from ktui.adapters.common.secret import Secret
+from ktui.adapters.common.web_address import WebAddress
+from ktui.adapters.connectors.configuration import (
     ConfigSecrets,
     ConnectorConfig,
     SettingValidation,
     parse_validation_response,
 )
-from ktui._adapters.connectors.model import Connector
-from ktui._adapters.connectors.offsets import SourceOffset, offsets_from_json
-from ktui._adapters.connectors.responses import (
+from ktui.adapters.connectors.model import Connector
+from ktui.adapters.connectors.offsets import SourceOffset, offsets_from_json
+from ktui.adapters.connectors.responses import (
     NO_SUCH_CLASS,
     REBALANCING,
     missing_plugin_connector,
     parse_connector,
     worker_http_error,
 )
-from ktui._adapters.connectors.secrets import mask_config, mask_secrets
-from ktui._adapters.tunnels.http_responses import describe_wait
-from ktui._adapters.tunnels.json_client import JsonHttpClient, describe_http_error
-from ktui._adapters.tunnels.tunnel import Tunnel
-from ktui._adapters.tunnels.web import NoRedirects
+from ktui.adapters.connectors.secrets import mask_config, mask_secrets
+from ktui.adapters.tunnels.http_responses import describe_wait
+from ktui.adapters.tunnels.json_client import JsonHttpClient, describe_http_error
+from ktui.adapters.tunnels.tunnel import Tunnel
+from ktui.adapters.tunnels.web import NoRedirects
 
 PasswordLookup = Callable[[str], frozenset[str] | None]
 """A function that returns the config names a connector class declares as passwords, or None if that is unavailable."""

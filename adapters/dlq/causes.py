@@ -16,8 +16,8 @@ from math import inf
 from pathlib import Path
 from typing import Final, NamedTuple
 
-from ktui._adapters.common.errors import AdapterError
-from ktui._adapters.dlq.dead_letter import (
+from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.dlq.dead_letter import (
     DeadLetter,
     FailureCause,
     RecordId,
@@ -26,17 +26,17 @@ from ktui._adapters.dlq.dead_letter import (
     times_sent_back,
     valid_timestamp,
 )
-from ktui._adapters.dlq.journal import (
+from ktui.adapters.dlq.journal import (
     BatchOutcome,
     JournalState,
     check_batch_outcome,
     journal_path,
     read_journal,
 )
-from ktui._adapters.dlq.masks import origin_headers
-from ktui._adapters.dlq.topic_log import TopicAccess, TopicLog
-from ktui._adapters.records.record import Headers
-from ktui._frozen import frozen
+from ktui.adapters.dlq.masks import origin_headers
+from ktui.adapters.dlq.topic_log import TopicAccess, TopicLog
+from ktui.adapters.records.record import Headers
+from ktui.frozen import frozen
 
 MAX_COUNTED_LETTERS: Final = 1_000_000
 MAX_CAUSES: Final = 2_000

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Final
 
-from ktui._adapters.records.record import Record
-from ktui._frozen import frozen
+from ktui.adapters.records.record import Record
+from ktui.frozen import frozen
 
 
 @frozen(eq=False)

@@ -8,9 +8,9 @@ from functools import lru_cache
 from hashlib import sha256
 from typing import Final, NamedTuple
 
-from ktui._adapters.dlq.conventions import CONVENTIONS_BY_MARKER, HeaderConvention
-from ktui._adapters.dlq.names import is_named_after, is_retry_topic_of
-from ktui._adapters.records.record import Headers, Record
+from ktui.adapters.dlq.conventions import CONVENTIONS_BY_MARKER, HeaderConvention
+from ktui.adapters.dlq.names import is_named_after, is_retry_topic_of
+from ktui.adapters.records.record import Headers, Record
 
 SENT_BACK_HEADER: Final = "ktui-sent-back"
 """The header that counts how often a record was sent back."""

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections import Counter
 
-from ktui._adapters.dlq.dead_letter import DeadLetter, application_headers
-from ktui._adapters.records.record import Record
+from ktui.adapters.dlq.dead_letter import DeadLetter, application_headers
+from ktui.adapters.records.record import Record
 
 
 def differing_parts(dead_letter: DeadLetter, original: Record) -> tuple[str, ...]:

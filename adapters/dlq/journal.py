@@ -22,14 +22,14 @@ from itertools import groupby, zip_longest
 from pathlib import Path
 from typing import Any, Final, NamedTuple
 
-from ktui._adapters.client.reader import OffsetOutOfRangeError
-from ktui._adapters.common.atomic_file import write_atomically
-from ktui._adapters.common.errors import AuthorizationError, ConfigError
-from ktui._adapters.common.file_lock import lock_now
-from ktui._adapters.dlq.dead_letter import RecordId
-from ktui._adapters.dlq.receipts import NO_RECEIPT, Receipt
-from ktui._adapters.dlq.topic_log import TopicAccess, TopicLog
-from ktui._frozen import frozen
+from ktui.adapters.client.reader import OffsetOutOfRangeError
+from ktui.adapters.common.atomic_file import write_atomically
+from ktui.adapters.common.errors import AuthorizationError, ConfigError
+from ktui.adapters.common.file_lock import lock_now
+from ktui.adapters.dlq.dead_letter import RecordId
+from ktui.adapters.dlq.receipts import NO_RECEIPT, Receipt
+from ktui.adapters.dlq.topic_log import TopicAccess, TopicLog
+from ktui.frozen import frozen
 
 _DIRECTORY: Final = "sent-back"
 _NAME_LENGTH: Final = 100

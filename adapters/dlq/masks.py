@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Final
 
-from ktui._adapters.common.decoded_text import RecordPart
-from ktui._adapters.common.masking import MASK, MaskRule, Masks
-from ktui._adapters.dlq.conventions import CONVENTIONS
-from ktui._adapters.records.record import Headers
+from ktui.adapters.common.decoded_text import RecordPart
+from ktui.adapters.common.masking import MASK, MaskRule, Masks
+from ktui.adapters.dlq.conventions import CONVENTIONS
+from ktui.adapters.records.record import Headers
 
 _SOURCE_TOPIC_HEADERS: Final = frozenset(convention.origin[0] for convention in CONVENTIONS)
 _RAW_DATA_HEADERS: Final = frozenset(

@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Final
 
-from ktui._adapters.client.reader import ReadableRange
-from ktui._adapters.common.errors import AuthorizationError
-from ktui._adapters.dlq.dead_letter import DeadLetter, valid_timestamp
-from ktui._adapters.dlq.topic_log import SMALL_BLOCK_BYTES, TopicAccess, TopicLog
-from ktui._adapters.records.reading.record_stream import END_OF_LOG
-from ktui._adapters.records.record import Record
+from ktui.adapters.client.reader import ReadableRange
+from ktui.adapters.common.errors import AuthorizationError
+from ktui.adapters.dlq.dead_letter import DeadLetter, valid_timestamp
+from ktui.adapters.dlq.topic_log import SMALL_BLOCK_BYTES, TopicAccess, TopicLog
+from ktui.adapters.records.reading.record_stream import END_OF_LOG
+from ktui.adapters.records.record import Record
 
 ORIGINAL_NOT_IDENTIFIED: Final = "no header identifies the original record"
 ORIGINAL_GONE: Final = "the original record is no longer in its topic"

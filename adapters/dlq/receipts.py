@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Final, NamedTuple
 
-from ktui._adapters.client.types import TopicDescription
+from ktui.adapters.client.types import TopicDescription
 
 
 class Receipt(NamedTuple):

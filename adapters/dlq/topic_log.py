@@ -8,18 +8,18 @@ from collections import deque
 from collections.abc import AsyncIterator, Iterator, Mapping, Sequence
 from typing import Final, NamedTuple, Protocol, Self
 
-from ktui._adapters.client.client import KafkaClient
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.client.reader import OffsetOutOfRangeError, PartitionReader, ReadableRange
-from ktui._adapters.client.retries import RetryPolicy
-from ktui._adapters.client.types import TopicDescription
-from ktui._adapters.common.errors import AdapterError, AuthorizationError, RequestError
-from ktui._adapters.common.formats import counted, plural
-from ktui._adapters.common.request_errors import kafka_error
-from ktui._adapters.common.steps import StepTimer
-from ktui._adapters.records.reading.partition_cursor import format_partitions
-from ktui._adapters.records.reading.record_stream import DECODED_BYTES, RecordStream
-from ktui._adapters.records.record import Record
+from ktui.adapters.client.client import KafkaClient
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.reader import OffsetOutOfRangeError, PartitionReader, ReadableRange
+from ktui.adapters.client.retries import RetryPolicy
+from ktui.adapters.client.types import TopicDescription
+from ktui.adapters.common.errors import AdapterError, AuthorizationError, RequestError
+from ktui.adapters.common.formats import counted, plural
+from ktui.adapters.common.request_errors import kafka_error
+from ktui.adapters.common.steps import StepTimer
+from ktui.adapters.records.reading.partition_cursor import format_partitions
+from ktui.adapters.records.reading.record_stream import DECODED_BYTES, RecordStream
+from ktui.adapters.records.record import Record
 
 SMALL_BLOCK_BYTES: Final = 1 << 16
 """The default fetch size. A broker always returns the first batch in full, however large it is."""

@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Final
 
-from ktui._adapters.common.decoded_text import DecodedText, RecordPart, TextForm
-from ktui._adapters.common.masking import MASK
-from ktui._adapters.dlq.masks import DeadLetterMasks
+from ktui.adapters.common.decoded_text import DecodedText, RecordPart, TextForm
+from ktui.adapters.common.masking import MASK
+from ktui.adapters.dlq.masks import DeadLetterMasks
 
 HIDDEN: Final = DecodedText(MASK, TextForm.TEXT, is_masked=True, shows_bytes=False)
 

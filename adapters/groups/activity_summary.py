@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Final, NamedTuple
 
-from ktui._adapters.client.types import TopicPartition
+from ktui.adapters.client.types import TopicPartition
 
 
 class Loss(NamedTuple):

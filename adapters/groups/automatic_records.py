@@ -10,16 +10,16 @@ from contextlib import suppress
 from math import inf
 from typing import Final, TypeVar
 
-from ktui._adapters.client.client import KafkaClient, LinkPool
-from ktui._adapters.client.connections.gate.gate import RequestGate, gate_of
-from ktui._adapters.client.tiering import NOTHING_LOCAL, local_start_offsets
-from ktui._adapters.client.types import TopicPartition
-from ktui._adapters.cluster.topics import TopicMap
-from ktui._adapters.common.errors import AdapterError
-from ktui._adapters.common.steps import Steps, run_steps, step_chunks
-from ktui._adapters.groups.batch_times import BatchTimesCache
-from ktui._adapters.groups.model import PartitionOffset
-from ktui._adapters.groups.record_search import POSTPONED, FirstRecord, FirstRecords, RecordSearch
+from ktui.adapters.client.client import KafkaClient, LinkPool
+from ktui.adapters.client.connections.gate.gate import RequestGate, gate_of
+from ktui.adapters.client.tiering import NOTHING_LOCAL, local_start_offsets
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.cluster.topics import TopicMap
+from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.common.steps import Steps, run_steps, step_chunks
+from ktui.adapters.groups.batch_times import BatchTimesCache
+from ktui.adapters.groups.model import PartitionOffset
+from ktui.adapters.groups.record_search import POSTPONED, FirstRecord, FirstRecords, RecordSearch
 
 T = TypeVar("T")
 

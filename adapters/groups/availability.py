@@ -7,12 +7,12 @@ from __future__ import annotations
 
 from typing import Final
 
-from ktui._adapters.cluster.model import BrokerState, ClusterSnapshot, ReadFailure
-from ktui._adapters.cluster.partitions import Column, column
-from ktui._adapters.common.errors import FailureKind
-from ktui._adapters.groups.coverage import Coverage
-from ktui._adapters.groups.history.offsets_topic import OFFSETS
-from ktui._adapters.groups.model import GroupListing
+from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, ReadFailure
+from ktui.adapters.cluster.partitions import Column, column
+from ktui.adapters.common.errors import FailureKind
+from ktui.adapters.groups.coverage import Coverage
+from ktui.adapters.groups.history.offsets_topic import OFFSETS
+from ktui.adapters.groups.model import GroupListing
 
 OFFLINE_FAILURE_KEY: Final = ("some groups", OFFSETS)
 """The `what` and `where` of the read failure that reports offline partitions."""

@@ -9,17 +9,17 @@ from collections import deque
 from collections.abc import Iterable, Sequence
 from typing import TYPE_CHECKING, Final
 
-from ktui._adapters.client.batches.python_reader import read_plain_records
-from ktui._adapters.client.batches.record_batch import HEADER_BYTES, RecordBatch
-from ktui._adapters.client.protocol.compression import decompress
-from ktui._adapters.client.reader import RecordSet
-from ktui._adapters.cluster.partitions import partition_at
-from ktui._adapters.cluster.topics import Topic
-from ktui._adapters.common.steps import Steps
-from ktui._frozen import frozen
+from ktui.adapters.client.batches.python_reader import read_plain_records
+from ktui.adapters.client.batches.record_batch import HEADER_BYTES, RecordBatch
+from ktui.adapters.client.protocol.compression import decompress
+from ktui.adapters.client.reader import RecordSet
+from ktui.adapters.cluster.partitions import partition_at
+from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.common.steps import Steps
+from ktui.frozen import frozen
 
 if TYPE_CHECKING:
-    from ktui._adapters.client.batches.compiled_reader import RawRecord
+    from ktui.adapters.client.batches.compiled_reader import RawRecord
 
 MAX_CACHE_BYTES: Final = 4 << 20
 _ENTRY_BYTES: Final = 800
@@ -71,7 +71,7 @@ def read_batch_times(part: RecordSet, batch: RecordBatch, start: int) -> Steps[B
 def _record_chunks(data: bytes, batch: RecordBatch) -> Iterable[Sequence[RawRecord]]:
     if batch.magic < 2 or batch.records > _SMALL_BATCH_RECORDS:
         # Imported lazily: the reader is slow to load.
-        from ktui._adapters.client.batches.compiled_reader import iter_record_chunks
+        from ktui.adapters.client.batches.compiled_reader import iter_record_chunks
 
         return iter_record_chunks(data, batch)
     body_at = batch.start + HEADER_BYTES

@@ -8,8 +8,8 @@ from __future__ import annotations
 from collections.abc import Callable
 from dataclasses import replace
 
-from ktui._adapters.common.steps import Steps, run_steps_sync, step_chunks
-from ktui._adapters.groups.model import GroupDetail, GroupPartition, PartitionsWithTotals, with_totals
+from ktui.adapters.common.steps import Steps, run_steps_sync, step_chunks
+from ktui.adapters.groups.model import GroupDetail, GroupPartition, PartitionsWithTotals, with_totals
 
 
 def consumed_partitions(detail: GroupDetail) -> tuple[GroupPartition, ...]:

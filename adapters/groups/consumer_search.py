@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Collection, Mapping
 
-from ktui._adapters.groups.model import TopicConsumers
+from ktui.adapters.groups.model import TopicConsumers
 
 
 class TopicConsumerSearch:

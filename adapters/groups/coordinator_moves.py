@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Final
 
-from ktui._adapters.client.connections.link import Link
-from ktui._adapters.groups.model import GroupListing
-from ktui._adapters.groups.reading import read_groups
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.groups.model import GroupListing
+from ktui.adapters.groups.reading import read_groups
 
 _MAX_PROBED_GROUPS: Final = 5
 """Groups that vanish together almost always share the reason, and there can be thousands."""

@@ -8,11 +8,11 @@ from __future__ import annotations
 from collections.abc import Collection
 from typing import TYPE_CHECKING, NamedTuple
 
-from ktui._adapters.common.errors import AuthorizationError
-from ktui._adapters.groups.history.offsets_topic import OFFSETS, partition_of
+from ktui.adapters.common.errors import AuthorizationError
+from ktui.adapters.groups.history.offsets_topic import OFFSETS, partition_of
 
 if TYPE_CHECKING:
-    from ktui._adapters.client.client import KafkaClient
+    from ktui.adapters.client.client import KafkaClient
 
 
 class Coverage(NamedTuple):

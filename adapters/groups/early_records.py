@@ -6,12 +6,12 @@ import asyncio
 from collections.abc import Collection
 from contextlib import ExitStack
 
-from ktui._adapters.client.client import KafkaClient, LinkPool
-from ktui._adapters.client.connections.bursts import burst
-from ktui._adapters.client.connections.link_pool import FetchLinks
-from ktui._adapters.cluster.topics import TopicMap
-from ktui._adapters.common.concurrency import in_background
-from ktui._adapters.groups.log_offsets import (
+from ktui.adapters.client.client import KafkaClient, LinkPool
+from ktui.adapters.client.connections.bursts import burst
+from ktui.adapters.client.connections.link_pool import FetchLinks
+from ktui.adapters.cluster.topics import TopicMap
+from ktui.adapters.common.concurrency import in_background
+from ktui.adapters.groups.log_offsets import (
     LeaderRanges,
     Parts,
     common_partitions,
@@ -19,9 +19,9 @@ from ktui._adapters.groups.log_offsets import (
     fits_one_request,
     iter_partitions,
 )
-from ktui._adapters.groups.model import PartitionOffset
-from ktui._adapters.groups.requests.group_offsets import CommittedOffsets
-from ktui._adapters.groups.unread import FirstRecords, fits_one_fetch, read_first_records
+from ktui.adapters.groups.model import PartitionOffset
+from ktui.adapters.groups.requests.group_offsets import CommittedOffsets
+from ktui.adapters.groups.unread import FirstRecords, fits_one_fetch, read_first_records
 
 
 class EarlyRecords(ExitStack):

@@ -5,7 +5,7 @@ from __future__ import annotations
 from itertools import islice
 from typing import Final
 
-from ktui._adapters.groups.snapshot import GroupInterest, GroupsSnapshot
+from ktui.adapters.groups.snapshot import GroupInterest, GroupsSnapshot
 
 _MAX_GROUPS: Final = 200
 """The number of groups that are read at once. The others are read in rotation."""

@@ -17,8 +17,8 @@ from itertools import chain
 from operator import attrgetter
 from typing import Final
 
-from ktui._adapters.common.steps import Steps, StepTimer, equal_in_steps, run_steps_sync, sorted_in_steps
-from ktui._adapters.groups.model import GroupListing
+from ktui.adapters.common.steps import Steps, StepTimer, equal_in_steps, run_steps_sync, sorted_in_steps
+from ktui.adapters.groups.model import GroupListing
 
 COORDINATOR_SETTLE_S: Final = 1.0
 """The time that a broker may need to learn which groups it now coordinates."""

@@ -7,8 +7,8 @@ from __future__ import annotations
 
 from typing import Final
 
-from ktui._adapters.groups.consumed import as_consumed
-from ktui._adapters.groups.model import PAST_STEP_S, GroupDetail, GroupPartition, LagStatus, Stall
+from ktui.adapters.groups.consumed import as_consumed
+from ktui.adapters.groups.model import PAST_STEP_S, GroupDetail, GroupPartition, LagStatus, Stall
 
 FAR_BEHIND_S: Final = 300.0
 """The time lag at which a group counts as far behind."""

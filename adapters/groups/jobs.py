@@ -12,9 +12,9 @@ from collections.abc import Callable, Coroutine
 from enum import StrEnum
 from typing import Any, Final, NamedTuple
 
-from ktui._adapters.common.errors import AdapterError, FailureKind
+from ktui.adapters.common.errors import AdapterError, FailureKind
 
-log = logging.getLogger("ktui.adapters.groups.jobs")
+log = logging.getLogger(__name__)
 
 NEVER: Final = float("inf")
 

@@ -17,12 +17,12 @@ from math import inf
 from operator import gt, itemgetter
 from typing import Final, NamedTuple
 
-from ktui._adapters.client.types import TopicPartition
-from ktui._adapters.common.steps import Steps, StepTimer, step_chunks
-from ktui._adapters.groups.activity.progress import Interruptions, Progress
-from ktui._adapters.groups.activity.skips import Offsets, count_skipped, usual_step
-from ktui._adapters.groups.health import FAR_BEHIND_S, adjust_status
-from ktui._adapters.groups.model import (
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.common.steps import Steps, StepTimer, step_chunks
+from ktui.adapters.groups.activity.progress import Interruptions, Progress
+from ktui.adapters.groups.activity.skips import Offsets, count_skipped, usual_step
+from ktui.adapters.groups.health import FAR_BEHIND_S, adjust_status
+from ktui.adapters.groups.model import (
     CLOCK_SKEW_S,
     NO_THROUGHPUT,
     NORMAL_TIME_LAG_S,
@@ -32,9 +32,9 @@ from ktui._adapters.groups.model import (
     LagStatus,
     Member,
 )
-from ktui._adapters.groups.off_by_one import was_at_end
-from ktui._adapters.groups.ranges import OffsetRangeCache, WriteTimeEstimate
-from ktui._adapters.groups.record_search import POSTPONED, FirstRecord
+from ktui.adapters.groups.off_by_one import was_at_end
+from ktui.adapters.groups.ranges import OffsetRangeCache, WriteTimeEstimate
+from ktui.adapters.groups.record_search import POSTPONED, FirstRecord
 
 WINDOW_S: Final = 60.0
 """The length of the evaluation window."""

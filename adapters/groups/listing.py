@@ -7,15 +7,15 @@ import time
 from collections.abc import Awaitable, Collection
 from typing import TypeVar
 
-from ktui._adapters.client.client import KafkaClient, LinkPool
-from ktui._adapters.client.retries import RetryPolicy
-from ktui._adapters.cluster.model import BrokerState, ClusterSnapshot, ReadFailure, broker_location
-from ktui._adapters.common.errors import AdapterError
-from ktui._adapters.groups.availability import OFFLINE_FAILURE_KEY, Availability
-from ktui._adapters.groups.jobs import JobKind
-from ktui._adapters.groups.model import GroupListing
-from ktui._adapters.groups.prefetch import GroupPrefetch
-from ktui._adapters.groups.requests.list_groups import confirm_absence
+from ktui.adapters.client.client import KafkaClient, LinkPool
+from ktui.adapters.client.retries import RetryPolicy
+from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, ReadFailure, broker_location
+from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.groups.availability import OFFLINE_FAILURE_KEY, Availability
+from ktui.adapters.groups.jobs import JobKind
+from ktui.adapters.groups.model import GroupListing
+from ktui.adapters.groups.prefetch import GroupPrefetch
+from ktui.adapters.groups.requests.list_groups import confirm_absence
 
 T = TypeVar("T")
 

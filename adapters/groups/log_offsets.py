@@ -7,19 +7,19 @@ from collections import defaultdict
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
 from typing import Final, NamedTuple, TypeVar
 
-from ktui._adapters.client.client import KafkaClient, known_values
-from ktui._adapters.client.leaders import LeaderMap
-from ktui._adapters.client.requests.offsets.chunks import chunk_partitions
-from ktui._adapters.client.requests.offsets.table import decode
-from ktui._adapters.client.requests.offsets.wire import EARLIEST, LATEST, MAX_PARTITIONS_PER_REQUEST
-from ktui._adapters.client.types import TopicPartition
-from ktui._adapters.cluster.partitions import NO_LEADER, Column, column
-from ktui._adapters.cluster.topics import TopicMap
-from ktui._adapters.common.concurrency import gather_pair
-from ktui._adapters.common.steps import Steps, StepTimer, run_steps, run_steps_sync, step_chunks
-from ktui._adapters.groups.model import PartitionOffset
-from ktui._adapters.groups.requests.group_offsets import CommittedOffsets
-from ktui._adapters.rates.sampling.offsets_channel import LeaderOffsetsRequest, OffsetsChannel, OffsetsLinks
+from ktui.adapters.client.client import KafkaClient, known_values
+from ktui.adapters.client.leaders import LeaderMap
+from ktui.adapters.client.requests.offsets.chunks import chunk_partitions
+from ktui.adapters.client.requests.offsets.table import decode
+from ktui.adapters.client.requests.offsets.wire import EARLIEST, LATEST, MAX_PARTITIONS_PER_REQUEST
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.cluster.partitions import NO_LEADER, Column, column
+from ktui.adapters.cluster.topics import TopicMap
+from ktui.adapters.common.concurrency import gather_pair
+from ktui.adapters.common.steps import Steps, StepTimer, run_steps, run_steps_sync, step_chunks
+from ktui.adapters.groups.model import PartitionOffset
+from ktui.adapters.groups.requests.group_offsets import CommittedOffsets
+from ktui.adapters.rates.sampling.offsets_channel import LeaderOffsetsRequest, OffsetsChannel, OffsetsLinks
 
 T = TypeVar("T")
 

@@ -8,11 +8,11 @@ from enum import StrEnum
 from operator import attrgetter
 from typing import Final, NamedTuple
 
-from ktui._adapters.client.types import TopicPartition
-from ktui._adapters.common.steps import Steps, run_steps_sync, step_chunks
-from ktui._adapters.groups.activity_summary import NO_ACTIVITY, ActivitySummary
-from ktui._adapters.groups.topology import Topology
-from ktui._frozen import frozen
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.common.steps import Steps, run_steps_sync, step_chunks
+from ktui.adapters.groups.activity_summary import NO_ACTIVITY, ActivitySummary
+from ktui.adapters.groups.topology import Topology
+from ktui.frozen import frozen
 
 
 class PartitionOffset(NamedTuple):

@@ -13,8 +13,8 @@ from __future__ import annotations
 from collections.abc import Collection
 from typing import Final, Protocol
 
-from ktui._adapters.common.steps import Steps, step_chunks
-from ktui._adapters.groups.model import CLOCK_SKEW_S
+from ktui.adapters.common.steps import Steps, step_chunks
+from ktui.adapters.groups.model import CLOCK_SKEW_S
 
 MIN_OFF_BY_ONE_PARTITIONS: Final = 2
 """The number of partitions that must stop short of the end.

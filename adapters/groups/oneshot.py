@@ -8,22 +8,22 @@ from collections import defaultdict
 from collections.abc import Awaitable, Callable, Collection, Iterable, Mapping, Sequence
 from typing import Final
 
-from ktui._adapters.client.client import LinkPool
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.protocol.error_codes import ErrorCode, error_code_name
-from ktui._adapters.client.protocol.topic_settings import TOPIC_NAMES
-from ktui._adapters.client.requests.topic_settings import fetch_topic_settings
-from ktui._adapters.cluster.model import BrokerState, ClusterSnapshot, ReadFailure
-from ktui._adapters.cluster.topics import TopicSettings
-from ktui._adapters.common.concurrency import gather_all, gather_pair, in_background
-from ktui._adapters.common.errors import AdapterError, NoResponseError, NotSupportedError, RequestError
-from ktui._adapters.common.steps import run_steps_sync
-from ktui._adapters.groups.availability import OFFLINE_FAILURE_KEY, Availability
-from ktui._adapters.groups.early_records import EarlyRecords
-from ktui._adapters.groups.history.commit_patterns import CommitPatternQueue, ReadCommitPatterns
-from ktui._adapters.groups.jobs import JobKind
-from ktui._adapters.groups.listing import GroupLister, list_confirming_absence
-from ktui._adapters.groups.log_offsets import (
+from ktui.adapters.client.client import LinkPool
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.protocol.error_codes import ErrorCode, error_code_name
+from ktui.adapters.client.protocol.topic_settings import TOPIC_NAMES
+from ktui.adapters.client.requests.topic_settings import fetch_topic_settings
+from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, ReadFailure
+from ktui.adapters.cluster.topics import TopicSettings
+from ktui.adapters.common.concurrency import gather_all, gather_pair, in_background
+from ktui.adapters.common.errors import AdapterError, NoResponseError, NotSupportedError, RequestError
+from ktui.adapters.common.steps import run_steps_sync
+from ktui.adapters.groups.availability import OFFLINE_FAILURE_KEY, Availability
+from ktui.adapters.groups.early_records import EarlyRecords
+from ktui.adapters.groups.history.commit_patterns import CommitPatternQueue, ReadCommitPatterns
+from ktui.adapters.groups.jobs import JobKind
+from ktui.adapters.groups.listing import GroupLister, list_confirming_absence
+from ktui.adapters.groups.log_offsets import (
     LeaderRanges,
     Parts,
     fetch_ranges,
@@ -33,9 +33,9 @@ from ktui._adapters.groups.log_offsets import (
     offsets_in_partitions,
     ranges_at_new_leaders,
 )
-from ktui._adapters.groups.model import GroupDetail, GroupListing, GroupType
-from ktui._adapters.groups.prefetch import GroupPrefetch
-from ktui._adapters.groups.reading import (
+from ktui.adapters.groups.model import GroupDetail, GroupListing, GroupType
+from ktui.adapters.groups.prefetch import GroupPrefetch
+from ktui.adapters.groups.reading import (
     GROUPS_PER_REQUEST,
     GroupReport,
     batches,
@@ -43,8 +43,8 @@ from ktui._adapters.groups.reading import (
     read_groups,
     without_nonexistent_partitions,
 )
-from ktui._adapters.groups.store import GroupStore
-from ktui._adapters.groups.uncommitted import consumed_topics
+from ktui.adapters.groups.store import GroupStore
+from ktui.adapters.groups.uncommitted import consumed_topics
 
 PERIOD_S: Final = 5.0
 """The maximum interval between polls while a trend is measured."""

@@ -10,10 +10,10 @@ from dataclasses import replace
 from operator import itemgetter
 from typing import Final
 
-from ktui._adapters.client.types import TopicPartition
-from ktui._adapters.common.steps import Steps, StepTimer, sorted_in_steps, step_chunks
-from ktui._adapters.groups.lag import LagSeries, downgrade_busy_stalls
-from ktui._adapters.groups.model import (
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.common.steps import Steps, StepTimer, sorted_in_steps, step_chunks
+from ktui.adapters.groups.lag import LagSeries, downgrade_busy_stalls
+from ktui.adapters.groups.model import (
     EMPTY_STATES,
     GroupListing,
     GroupPartition,
@@ -22,9 +22,9 @@ from ktui._adapters.groups.model import (
     PartitionsWithTotals,
     with_totals,
 )
-from ktui._adapters.groups.off_by_one import detect_off_by_one
-from ktui._adapters.groups.ranges import OffsetRangeCache
-from ktui._adapters.groups.reading import GroupReport
+from ktui.adapters.groups.off_by_one import detect_off_by_one
+from ktui.adapters.groups.ranges import OffsetRangeCache
+from ktui.adapters.groups.reading import GroupReport
 
 _KEY: Final = itemgetter(0, 1)
 

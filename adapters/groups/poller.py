@@ -12,29 +12,29 @@ from dataclasses import replace
 from math import inf
 from typing import Final
 
-from ktui._adapters.client.client import LinkPool
-from ktui._adapters.client.connections.gate.activity import automatic
-from ktui._adapters.client.connections.gate.gate import gate_of
-from ktui._adapters.client.connections.lane import Lane
-from ktui._adapters.client.connections.link import Link
-from ktui._adapters.client.requests.offsets.wire import MAX_PARTITIONS_PER_REQUEST
-from ktui._adapters.cluster.model import BrokerState, ClusterSnapshot, ReadFailure, broker_location
-from ktui._adapters.common.errors import AdapterError
-from ktui._adapters.groups.activity.ledger import ActivityLedger
-from ktui._adapters.groups.automatic_records import AutomaticRecords
-from ktui._adapters.groups.availability import Availability
-from ktui._adapters.groups.consumer_search import TopicConsumerSearch
-from ktui._adapters.groups.coordinator_moves import are_moving
-from ktui._adapters.groups.first_read import LIST_THEN_UNREAD, unread_groups
-from ktui._adapters.groups.group_lists import COORDINATOR_SETTLE_S
-from ktui._adapters.groups.health import may_be_stuck, needs_record_timestamps
-from ktui._adapters.groups.history.commit_patterns import (
+from ktui.adapters.client.client import LinkPool
+from ktui.adapters.client.connections.gate.activity import automatic
+from ktui.adapters.client.connections.gate.gate import gate_of
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.requests.offsets.wire import MAX_PARTITIONS_PER_REQUEST
+from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, ReadFailure, broker_location
+from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.groups.activity.ledger import ActivityLedger
+from ktui.adapters.groups.automatic_records import AutomaticRecords
+from ktui.adapters.groups.availability import Availability
+from ktui.adapters.groups.consumer_search import TopicConsumerSearch
+from ktui.adapters.groups.coordinator_moves import are_moving
+from ktui.adapters.groups.first_read import LIST_THEN_UNREAD, unread_groups
+from ktui.adapters.groups.group_lists import COORDINATOR_SETTLE_S
+from ktui.adapters.groups.health import may_be_stuck, needs_record_timestamps
+from ktui.adapters.groups.history.commit_patterns import (
     READ_INTERVAL_S,
     CommitPatternQueue,
     ReadCommitPatterns,
 )
-from ktui._adapters.groups.jobs import CoordinatorJob, JobKind, Jobs
-from ktui._adapters.groups.log_offsets import (
+from ktui.adapters.groups.jobs import CoordinatorJob, JobKind, Jobs
+from ktui.adapters.groups.log_offsets import (
     LeaderRanges,
     Parts,
     fetch_lagging_ranges,
@@ -43,20 +43,20 @@ from ktui._adapters.groups.log_offsets import (
     merge_ranges,
     offsets_in_partitions,
 )
-from ktui._adapters.groups.model import EMPTY_STATES, GroupListing, LastActive
-from ktui._adapters.groups.reading import (
+from ktui.adapters.groups.model import EMPTY_STATES, GroupListing, LastActive
+from ktui.adapters.groups.reading import (
     GROUPS_PER_REQUEST,
     GroupReport,
     batches,
     find_topic_consumers,
     read_groups,
 )
-from ktui._adapters.groups.requests.group_offsets import CommittedOffsets
-from ktui._adapters.groups.requests.list_groups import list_groups
-from ktui._adapters.groups.resting import RestingGroups
-from ktui._adapters.groups.schedule import MIN_CYCLE_S, PRIORITY_CYCLE_S, GroupPollSchedule, next_cycle_at
-from ktui._adapters.groups.snapshot import NO_INTEREST, GroupInterest, GroupsSnapshot
-from ktui._adapters.groups.store import GroupStore
+from ktui.adapters.groups.requests.group_offsets import CommittedOffsets
+from ktui.adapters.groups.requests.list_groups import list_groups
+from ktui.adapters.groups.resting import RestingGroups
+from ktui.adapters.groups.schedule import MIN_CYCLE_S, PRIORITY_CYCLE_S, GroupPollSchedule, next_cycle_at
+from ktui.adapters.groups.snapshot import NO_INTEREST, GroupInterest, GroupsSnapshot
+from ktui.adapters.groups.store import GroupStore
 
 LIST_INTERVAL_S: Final = 10.0
 GROUPS_INTERVAL_S: Final = 5.0

@@ -11,16 +11,16 @@ from collections.abc import Awaitable, Iterable, Sequence
 from contextlib import ExitStack
 from functools import partial
 
-from ktui._adapters.client.client import KafkaClient, LinkPool
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.retries import RetryPolicy
-from ktui._adapters.cluster.model import BrokerState, ClusterSnapshot
-from ktui._adapters.cluster.partitions import NO_LEADER, Column, column
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.concurrency import in_background
-from ktui._adapters.groups.history.offsets_topic import OFFSETS, partition_of
-from ktui._adapters.groups.model import GroupListing
-from ktui._adapters.groups.requests.list_groups import list_groups
+from ktui.adapters.client.client import KafkaClient, LinkPool
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.retries import RetryPolicy
+from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
+from ktui.adapters.cluster.partitions import NO_LEADER, Column, column
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.concurrency import in_background
+from ktui.adapters.groups.history.offsets_topic import OFFSETS, partition_of
+from ktui.adapters.groups.model import GroupListing
+from ktui.adapters.groups.requests.list_groups import list_groups
 
 
 class GroupPrefetch(ExitStack):
@@ -52,7 +52,7 @@ class GroupPrefetch(ExitStack):
 
     async def _find_topics(self, coordinator: int, groups: Sequence[str]) -> None:
         # Imported lazily: `group list` does not need it.
-        from ktui._adapters.groups.requests.group_offsets import fetch_offsets
+        from ktui.adapters.groups.requests.group_offsets import fetch_offsets
 
         found = await self._client.on_broker(
             ApiKey.OFFSET_FETCH, coordinator, partial(fetch_offsets, groups=groups)

@@ -13,19 +13,19 @@ from dataclasses import replace
 from math import inf
 from typing import Final, NamedTuple, TypeAlias
 
-from ktui._adapters.cluster.health import classify_by_numbers
-from ktui._adapters.cluster.model import Broker, ClusterSnapshot
-from ktui._adapters.cluster.partitions import Column, column
-from ktui._adapters.cluster.problems.brokers import CLUSTER_UNREACHABLE_KEY, DOWN_BROKER_KINDS
-from ktui._adapters.cluster.problems.replica_deficits import UNWRITABLE_CLASSES
-from ktui._adapters.cluster.replica_sets import lookup_replicas
-from ktui._adapters.cluster.topics import Topic
-from ktui._adapters.common.formats import and_more, first_few
-from ktui._adapters.common.steps import run_steps_sync
-from ktui._adapters.groups.activity.skips import is_purged
-from ktui._adapters.groups.availability import Availability
-from ktui._adapters.groups.consumed import as_consumed, consumed_partitions, other_partitions
-from ktui._adapters.groups.health import (
+from ktui.adapters.cluster.health import classify_by_numbers
+from ktui.adapters.cluster.model import Broker, ClusterSnapshot
+from ktui.adapters.cluster.partitions import Column, column
+from ktui.adapters.cluster.problems.brokers import CLUSTER_UNREACHABLE_KEY, DOWN_BROKER_KINDS
+from ktui.adapters.cluster.problems.replica_deficits import UNWRITABLE_CLASSES
+from ktui.adapters.cluster.replica_sets import lookup_replicas
+from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.common.formats import and_more, first_few
+from ktui.adapters.common.steps import run_steps_sync
+from ktui.adapters.groups.activity.skips import is_purged
+from ktui.adapters.groups.availability import Availability
+from ktui.adapters.groups.consumed import as_consumed, consumed_partitions, other_partitions
+from ktui.adapters.groups.health import (
     DEFAULT_STALL_TIMEOUT_S,
     FAR_BEHIND_S,
     INACTIVE_S,
@@ -39,12 +39,12 @@ from ktui._adapters.groups.health import (
     needs_commit_interval,
     unread_s,
 )
-from ktui._adapters.groups.history.offsets_topic import OFFSETS, partition_of
-from ktui._adapters.groups.model import GroupDetail, GroupPartition, LagStatus
-from ktui._adapters.groups.snapshot import EMPTY_GROUPS, GroupsSnapshot
-from ktui._adapters.groups.verdict import GroupProgress, absent_s, is_disposable, is_expected_back, judge
-from ktui._adapters.problems.limits import NO_LIMITS
-from ktui._adapters.problems.model import (
+from ktui.adapters.groups.history.offsets_topic import OFFSETS, partition_of
+from ktui.adapters.groups.model import GroupDetail, GroupPartition, LagStatus
+from ktui.adapters.groups.snapshot import EMPTY_GROUPS, GroupsSnapshot
+from ktui.adapters.groups.verdict import GroupProgress, absent_s, is_disposable, is_expected_back, judge
+from ktui.adapters.problems.limits import NO_LIMITS
+from ktui.adapters.problems.model import (
     Problem,
     ProblemImpact,
     ProblemKind,

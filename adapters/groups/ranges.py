@@ -9,8 +9,8 @@ from itertools import filterfalse
 from math import inf
 from typing import Any, Final, NamedTuple
 
-from ktui._adapters.client.types import TopicPartition
-from ktui._adapters.common.steps import Steps, StepTimer, step_chunks
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.common.steps import Steps, StepTimer, step_chunks
 
 END_HISTORY_S: Final = 600.0
 """The time for which past end offsets are retained."""

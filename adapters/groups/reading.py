@@ -7,21 +7,21 @@ from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import replace
 from typing import Any, Final, TypeVar
 
-from ktui._adapters.client.connections.link import Link
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.cluster.topics import TopicMap
-from ktui._adapters.common.concurrency import gather_all, gather_pair
-from ktui._adapters.common.errors import AdapterError, NotSupportedError, RequestError
-from ktui._adapters.groups.history.offsets_topic import OFFSETS
-from ktui._adapters.groups.model import EMPTY_STATES, GroupDescription, GroupListing, GroupType, Member
-from ktui._adapters.groups.requests.describe_groups import describe_groups
-from ktui._adapters.groups.requests.group_offsets import (
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.cluster.topics import TopicMap
+from ktui.adapters.common.concurrency import gather_all, gather_pair
+from ktui.adapters.common.errors import AdapterError, NotSupportedError, RequestError
+from ktui.adapters.groups.history.offsets_topic import OFFSETS
+from ktui.adapters.groups.model import EMPTY_STATES, GroupDescription, GroupListing, GroupType, Member
+from ktui.adapters.groups.requests.describe_groups import describe_groups
+from ktui.adapters.groups.requests.group_offsets import (
     CommittedOffsets,
     fetch_offsets,
     fetch_share_offsets,
     hidden_topics,
 )
-from ktui._frozen import frozen
+from ktui.frozen import frozen
 
 T = TypeVar("T")
 

@@ -16,23 +16,23 @@ from contextlib import suppress
 from itertools import chain, islice
 from typing import Final, NamedTuple, Protocol
 
-from ktui._adapters.client.batches.record_batch import RecordBatch
-from ktui._adapters.client.client import KafkaClient
-from ktui._adapters.client.connections.bursts import burst
-from ktui._adapters.client.protocol.error_codes import ThrottledError
-from ktui._adapters.client.reader import BRIEF_THROTTLE_S, Fetcher, RecordSet
-from ktui._adapters.client.types import TopicPartition
-from ktui._adapters.cluster.topics import TopicMap
-from ktui._adapters.common.errors import (
+from ktui.adapters.client.batches.record_batch import RecordBatch
+from ktui.adapters.client.client import KafkaClient
+from ktui.adapters.client.connections.bursts import burst
+from ktui.adapters.client.protocol.error_codes import ThrottledError
+from ktui.adapters.client.reader import BRIEF_THROTTLE_S, Fetcher, RecordSet
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.cluster.topics import TopicMap
+from ktui.adapters.common.errors import (
     AdapterError,
     AuthorizationError,
     NotSupportedError,
     ProtocolError,
     RequestError,
 )
-from ktui._adapters.common.steps import Steps, StepTimer, run_steps
-from ktui._adapters.groups.batch_times import BatchTimes, BatchTimesCache, read_batch_times
-from ktui._adapters.groups.model import PartitionOffset
+from ktui.adapters.common.steps import Steps, StepTimer, run_steps
+from ktui.adapters.groups.batch_times import BatchTimes, BatchTimesCache, read_batch_times
+from ktui.adapters.groups.model import PartitionOffset
 
 
 class FirstRecord(NamedTuple):

@@ -6,9 +6,9 @@ import time
 from collections.abc import Callable
 from typing import Final
 
-from ktui._adapters.groups.model import EMPTY_STATES, GroupListing
-from ktui._adapters.groups.requests.group_offsets import CommittedOffsets
-from ktui._adapters.groups.schedule import MAX_CYCLE_S
+from ktui.adapters.groups.model import EMPTY_STATES, GroupListing
+from ktui.adapters.groups.requests.group_offsets import CommittedOffsets
+from ktui.adapters.groups.schedule import MAX_CYCLE_S
 
 _REST_S: Final = MAX_CYCLE_S + 5
 """The longest time between two polls of a resting group. The margin allows for cycles that start late."""

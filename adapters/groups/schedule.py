@@ -14,8 +14,8 @@ from collections.abc import Callable, Collection, Iterable
 from math import inf
 from typing import Final
 
-from ktui._adapters.groups.model import GroupListing
-from ktui._adapters.groups.reading import GROUPS_PER_REQUEST
+from ktui.adapters.groups.model import GroupListing
+from ktui.adapters.groups.reading import GROUPS_PER_REQUEST
 
 START_S: Final = 15.0
 """The delay before background polling starts, so that the first screens load first."""

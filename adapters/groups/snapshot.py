@@ -6,9 +6,9 @@ from collections.abc import Mapping
 from dataclasses import field
 from typing import Final
 
-from ktui._adapters.cluster.model import ReadFailure
-from ktui._adapters.groups.model import GroupDetail, GroupListing, TopicConsumers
-from ktui._frozen import frozen
+from ktui.adapters.cluster.model import ReadFailure
+from ktui.adapters.groups.model import GroupDetail, GroupListing, TopicConsumers
+from ktui.frozen import frozen
 
 
 @frozen

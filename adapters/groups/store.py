@@ -12,11 +12,11 @@ from dataclasses import replace
 from itertools import chain, islice
 from typing import Final, NamedTuple, TypeVar
 
-from ktui._adapters.client.types import TopicPartition
-from ktui._adapters.cluster.model import ReadFailure, broker_location
-from ktui._adapters.cluster.topics import TopicMap
-from ktui._adapters.common.gc_tuning import freeze_allocations
-from ktui._adapters.common.steps import (
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.cluster.model import ReadFailure, broker_location
+from ktui.adapters.cluster.topics import TopicMap
+from ktui.adapters.common.gc_tuning import freeze_allocations
+from ktui.adapters.common.steps import (
     Steps,
     StepTimer,
     coalesce_steps,
@@ -24,14 +24,14 @@ from ktui._adapters.common.steps import (
     run_steps_sync,
     step_chunks,
 )
-from ktui._adapters.groups.activity.ledger import ActivityLedger
-from ktui._adapters.groups.availability import OFFLINE_FAILURE_KEY, Availability
-from ktui._adapters.groups.group_lists import GroupLists
-from ktui._adapters.groups.health import appears_healthy, is_far_behind, stopped_before_monitoring
-from ktui._adapters.groups.history.commit_patterns import GroupCommitPatterns
-from ktui._adapters.groups.lag import LagSeries, Sample
-from ktui._adapters.groups.log_offsets import common_partitions
-from ktui._adapters.groups.model import (
+from ktui.adapters.groups.activity.ledger import ActivityLedger
+from ktui.adapters.groups.availability import OFFLINE_FAILURE_KEY, Availability
+from ktui.adapters.groups.group_lists import GroupLists
+from ktui.adapters.groups.health import appears_healthy, is_far_behind, stopped_before_monitoring
+from ktui.adapters.groups.history.commit_patterns import GroupCommitPatterns
+from ktui.adapters.groups.lag import LagSeries, Sample
+from ktui.adapters.groups.log_offsets import common_partitions
+from ktui.adapters.groups.model import (
     Committed,
     GroupDetail,
     GroupListing,
@@ -40,13 +40,13 @@ from ktui._adapters.groups.model import (
     PartitionOffset,
     TopicConsumers,
 )
-from ktui._adapters.groups.partitions import build_group_partitions
-from ktui._adapters.groups.ranges import OffsetRangeCache, keep_only
-from ktui._adapters.groups.reading import GroupReport
-from ktui._adapters.groups.requests.group_offsets import CommittedOffsets
-from ktui._adapters.groups.snapshot import GroupsSnapshot
-from ktui._adapters.groups.uncommitted import find_uncommitted, without_empty
-from ktui._adapters.groups.unread import FirstRecords
+from ktui.adapters.groups.partitions import build_group_partitions
+from ktui.adapters.groups.ranges import OffsetRangeCache, keep_only
+from ktui.adapters.groups.reading import GroupReport
+from ktui.adapters.groups.requests.group_offsets import CommittedOffsets
+from ktui.adapters.groups.snapshot import GroupsSnapshot
+from ktui.adapters.groups.uncommitted import find_uncommitted, without_empty
+from ktui.adapters.groups.unread import FirstRecords
 
 T = TypeVar("T")
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from ktui._frozen import frozen
+from ktui.frozen import frozen
 
 
 @frozen

@@ -10,11 +10,11 @@ from __future__ import annotations
 from collections.abc import Iterable
 from itertools import filterfalse, repeat
 
-from ktui._adapters.client.types import TopicPartition
-from ktui._adapters.cluster.topics import TopicMap
-from ktui._adapters.common.steps import Steps, step_chunks
-from ktui._adapters.groups.ranges import OffsetRangeCache
-from ktui._adapters.groups.reading import GroupReport
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.cluster.topics import TopicMap
+from ktui.adapters.common.steps import Steps, step_chunks
+from ktui.adapters.groups.ranges import OffsetRangeCache
+from ktui.adapters.groups.reading import GroupReport
 
 
 def consumed_topics(report: GroupReport) -> Steps[set[str]]:

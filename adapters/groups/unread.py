@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterable
 
-from ktui._adapters.client.client import KafkaClient
-from ktui._adapters.cluster.topics import TopicMap
-from ktui._adapters.groups.batch_times import BatchTimesCache
-from ktui._adapters.groups.model import PartitionOffset
-from ktui._adapters.groups.record_search import PARTITIONS_PER_FETCH, RecordSearch
-from ktui._adapters.groups.record_search import FirstRecord as FirstRecord
-from ktui._adapters.groups.record_search import FirstRecords as FirstRecords
+from ktui.adapters.client.client import KafkaClient
+from ktui.adapters.cluster.topics import TopicMap
+from ktui.adapters.groups.batch_times import BatchTimesCache
+from ktui.adapters.groups.model import PartitionOffset
+from ktui.adapters.groups.record_search import PARTITIONS_PER_FETCH, RecordSearch
+from ktui.adapters.groups.record_search import FirstRecord as FirstRecord
+from ktui.adapters.groups.record_search import FirstRecords as FirstRecords
 
 
 async def read_first_records(

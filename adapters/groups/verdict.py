@@ -11,10 +11,10 @@ from dataclasses import replace
 from enum import Enum, auto
 from typing import Final, NamedTuple
 
-from ktui._adapters.common.steps import Steps, step_chunks
-from ktui._adapters.groups.activity_summary import FirstCommitWait
-from ktui._adapters.groups.consumed import as_consumed, select_consumed
-from ktui._adapters.groups.health import (
+from ktui.adapters.common.steps import Steps, step_chunks
+from ktui.adapters.groups.activity_summary import FirstCommitWait
+from ktui.adapters.groups.consumed import as_consumed, select_consumed
+from ktui.adapters.groups.health import (
     ABANDONED_S,
     FAR_BEHIND_S,
     has_members,
@@ -25,7 +25,7 @@ from ktui._adapters.groups.health import (
     is_still_committed,
     unread_s,
 )
-from ktui._adapters.groups.model import GroupDetail, GroupPartition, LagStatus, Stall
+from ktui.adapters.groups.model import GroupDetail, GroupPartition, LagStatus, Stall
 
 _CONSOLE_GROUP: Final = re.compile(r"(console|perf)-consumer-\d+")
 _BLOCKED: Final = frozenset(

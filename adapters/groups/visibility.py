@@ -5,11 +5,11 @@ from __future__ import annotations
 from functools import partial
 from typing import Final
 
-from ktui._adapters.client.client import KafkaClient
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.protocol.acl_operation import AclOperation
-from ktui._adapters.client.requests.describe_cluster import describe_cluster
-from ktui._adapters.common.errors import AdapterError, FailureKind
+from ktui.adapters.client.client import KafkaClient
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.client.requests.describe_cluster import describe_cluster
+from ktui.adapters.common.errors import AdapterError, FailureKind
 
 _HIDDEN_REASON: Final = "ACLs may hide some groups; needs Describe on Cluster"
 _UNREPORTED_REASON: Final = "the server does not support authorized operations, so ACLs may hide groups"

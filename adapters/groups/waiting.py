@@ -10,13 +10,13 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import replace
 
-from ktui._adapters.client.types import TopicPartition
-from ktui._adapters.cluster.coordinator_partition import coordinator_partition
-from ktui._adapters.cluster.model import ClusterSnapshot
-from ktui._adapters.cluster.topic_names import OFFSETS_TOPIC
-from ktui._adapters.groups.model import GroupDetail
-from ktui._adapters.groups.snapshot import GroupsSnapshot
-from ktui._adapters.transactions.model import NOT_SCANNED, PartitionTransaction, TransactionsSnapshot
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.cluster.coordinator_partition import coordinator_partition
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.cluster.topic_names import OFFSETS_TOPIC
+from ktui.adapters.groups.model import GroupDetail
+from ktui.adapters.groups.snapshot import GroupsSnapshot
+from ktui.adapters.transactions.model import NOT_SCANNED, PartitionTransaction, TransactionsSnapshot
 
 _Positions = Mapping[TopicPartition, int]
 """A group's committed offset on each partition that it consumes, or -1 where it has not committed yet."""

@@ -7,9 +7,9 @@ from collections.abc import Mapping
 from heapq import nlargest
 from typing import Final
 
-from ktui._adapters.latency.model import Activity
-from ktui._adapters.rates.exact import BrokerCounters, max_age_s, rates_between
-from ktui._adapters.rates.request_counters import Phase, Timer
+from ktui.adapters.latency.model import Activity
+from ktui.adapters.rates.exact import BrokerCounters, max_age_s, rates_between
+from ktui.adapters.rates.request_counters import Phase, Timer
 
 _WINDOW_S: Final = 20.0
 _MAX_SHARES: Final = 20

@@ -9,11 +9,11 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import Final
 
-from ktui._adapters.cluster.partitions import Column, joined_columns
-from ktui._adapters.cluster.replica_sets import lookup_replicas
-from ktui._adapters.cluster.topics import TopicMap
-from ktui._adapters.latency.model import SLOW_MS, Activity, BrokerLatency, Cause, Doubt, ResponseTimes
-from ktui._adapters.rates.request_counters import Phase
+from ktui.adapters.cluster.partitions import Column, joined_columns
+from ktui.adapters.cluster.replica_sets import lookup_replicas
+from ktui.adapters.cluster.topics import TopicMap
+from ktui.adapters.latency.model import SLOW_MS, Activity, BrokerLatency, Cause, Doubt, ResponseTimes
+from ktui.adapters.rates.request_counters import Phase
 
 _PEER_FACTOR: Final = 5
 """How many times its peers' delay a broker must have. A delay that they share points to the network or the load."""

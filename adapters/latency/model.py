@@ -7,10 +7,10 @@ from dataclasses import field
 from enum import StrEnum
 from typing import TYPE_CHECKING, Final
 
-from ktui._frozen import frozen
+from ktui.frozen import frozen
 
 if TYPE_CHECKING:
-    from ktui._adapters.rates.request_counters import Phase
+    from ktui.adapters.rates.request_counters import Phase
 
 SLOW_MS: Final = 100.0
 """The smallest delay that can make a broker slow."""

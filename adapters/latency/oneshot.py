@@ -7,13 +7,13 @@ import time
 from collections.abc import Callable
 from typing import Final
 
-from ktui._adapters.cluster.model import ClusterSnapshot
-from ktui._adapters.latency.model import LatencySnapshot
-from ktui._adapters.latency.poller import LatencyPoller
-from ktui._adapters.latency.responses import MIN_SAMPLES
-from ktui._adapters.polling.poller import PollState
-from ktui._adapters.rates.exact import ExactRates
-from ktui._adapters.rates.sampling.broker_counters import MetricsPoller
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.latency.model import LatencySnapshot
+from ktui.adapters.latency.poller import LatencyPoller
+from ktui.adapters.latency.responses import MIN_SAMPLES
+from ktui.adapters.polling.poller import PollState
+from ktui.adapters.rates.exact import ExactRates
+from ktui.adapters.rates.sampling.broker_counters import MetricsPoller
 
 DEFAULT_DURATION_S: Final = 10.0
 _PERIOD_S: Final = 0.15

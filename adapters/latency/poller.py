@@ -9,21 +9,21 @@ from collections import defaultdict
 from collections.abc import Callable
 from typing import TYPE_CHECKING, Final
 
-from ktui._adapters.client.connections.gate.gate import gate_of
-from ktui._adapters.cluster.model import Broker, BrokerState, ClusterSnapshot
-from ktui._adapters.common.errors import AdapterError, ConnectError, NoResponseError
-from ktui._adapters.latency.activity import ActivityLog
-from ktui._adapters.latency.diagnosis import diagnose
-from ktui._adapters.latency.model import BrokerLatency, Cause, LatencySnapshot
-from ktui._adapters.latency.probe import probe
-from ktui._adapters.latency.problems import SlowBrokerTracker
-from ktui._adapters.latency.responses import ResponseLog
-from ktui._adapters.polling.poller import PollState
-from ktui._adapters.rates.sleep import SleepDetector
+from ktui.adapters.client.connections.gate.gate import gate_of
+from ktui.adapters.cluster.model import Broker, BrokerState, ClusterSnapshot
+from ktui.adapters.common.errors import AdapterError, ConnectError, NoResponseError
+from ktui.adapters.latency.activity import ActivityLog
+from ktui.adapters.latency.diagnosis import diagnose
+from ktui.adapters.latency.model import BrokerLatency, Cause, LatencySnapshot
+from ktui.adapters.latency.probe import probe
+from ktui.adapters.latency.problems import SlowBrokerTracker
+from ktui.adapters.latency.responses import ResponseLog
+from ktui.adapters.polling.poller import PollState
+from ktui.adapters.rates.sleep import SleepDetector
 
 if TYPE_CHECKING:
-    from ktui._adapters.rates.exact import BrokerCounters
-    from ktui._adapters.rates.sampling.broker_counters import MetricsPoller
+    from ktui.adapters.rates.exact import BrokerCounters
+    from ktui.adapters.rates.sampling.broker_counters import MetricsPoller
 
 PERIOD_S: Final = 2.0
 _BROKERS_PER_PERIOD: Final = 30

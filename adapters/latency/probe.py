@@ -8,13 +8,13 @@ from contextlib import contextmanager
 from time import monotonic
 from typing import Final
 
-from ktui._adapters.client.connections.lane import Lane
-from ktui._adapters.client.connections.pool import BrokerPool
-from ktui._adapters.client.connections.response_times import timed
-from ktui._adapters.client.requests.api_versions import ping
-from ktui._adapters.common.errors import ConnectionLostError
-from ktui._adapters.polling.poller import QUICK_TIMEOUT_S
-from ktui._frozen import frozen
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.connections.response_times import timed
+from ktui.adapters.client.requests.api_versions import ping
+from ktui.adapters.common.errors import ConnectionLostError
+from ktui.adapters.polling.poller import QUICK_TIMEOUT_S
+from ktui.frozen import frozen
 
 _TICK_S: Final = 0.02
 _MAX_UNCERTAINTY_S: Final = 0.07

@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Final
 
-from ktui._adapters.cluster.model import BrokerState, ClusterSnapshot
-from ktui._adapters.latency.model import BrokerLatency, Cause, SlowBroker
-from ktui._adapters.problems.model import Problem, ProblemKind, ProblemSubject, Severity, SuggestedAction
+from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
+from ktui.adapters.latency.model import BrokerLatency, Cause, SlowBroker
+from ktui.adapters.problems.model import Problem, ProblemKind, ProblemSubject, Severity, SuggestedAction
 
 WARN_AFTER_S: Final = 60.0
 _CLEAR_AFTER_S: Final = 15.0

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections import deque
 from typing import Final
 
-from ktui._adapters.latency.model import SLOW_MS, ResponseTimes
-from ktui._adapters.latency.probe import Probe
+from ktui.adapters.latency.model import SLOW_MS, ResponseTimes
+from ktui.adapters.latency.probe import Probe
 
 MIN_SAMPLES: Final = 5
 _WINDOW_S: Final = 40.0

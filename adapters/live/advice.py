@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Final
 
-from ktui._adapters.common.address_advice import advertised_address_advice
-from ktui._adapters.common.errors import (
+from ktui.adapters.common.address_advice import advertised_address_advice
+from ktui.adapters.common.errors import (
     AdapterError,
     AdvertisedAddressError,
     ConnectError,
@@ -17,8 +17,8 @@ from ktui._adapters.common.errors import (
     WrongClusterError,
     ZooKeeperConnectError,
 )
-from ktui._adapters.common.open_files import OPEN_FILES_ADVICE
-from ktui._adapters.common.text_only_failures import reported_cause
+from ktui.adapters.common.open_files import OPEN_FILES_ADVICE
+from ktui.adapters.common.text_only_failures import reported_cause
 
 _ADVICE_BY_STEP: Final = {
     ConnectStep.NAME: "check the host name and this machine's DNS settings",

@@ -9,17 +9,17 @@ from collections.abc import Awaitable, Callable
 from functools import partial
 from typing import TYPE_CHECKING
 
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.client.connections.identity import ClusterIdentity
-from ktui._adapters.client.connections.pool import BrokerPool
-from ktui._adapters.client.requests.cluster_id import verified_pool
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.errors import ConfigError, ConnectError, ConnectStep, FailureKind
-from ktui._adapters.live.config_readers import ConfigReaders
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.connections.identity import ClusterIdentity
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.requests.cluster_id import verified_pool
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import ConfigError, ConnectError, ConnectStep, FailureKind
+from ktui.adapters.live.config_readers import ConfigReaders
 
 if TYPE_CHECKING:
-    from ktui._adapters.client.connections.blocking.guard import Registrations
-    from ktui._adapters.zookeeper.source import ZooKeeperSource
+    from ktui.adapters.client.connections.blocking.guard import Registrations
+    from ktui.adapters.zookeeper.source import ZooKeeperSource
 
 
 class BrokerLookup:
@@ -70,8 +70,8 @@ class ZooKeeperAccess:
     """The parsed `--zookeeper` options, with methods that read brokers from that ensemble or create a source for it."""
 
     def __init__(self, target: ConnectionConfig, protocol: str) -> None:
-        from ktui._adapters.zookeeper.connection.ensemble import parse_ensemble
-        from ktui._adapters.zookeeper.connection.zk_config import load_target_zk_config
+        from ktui.adapters.zookeeper.connection.ensemble import parse_ensemble
+        from ktui.adapters.zookeeper.connection.zk_config import load_target_zk_config
 
         self._ensemble = parse_ensemble(str(target.zookeeper), "--zookeeper")
         self._config = load_target_zk_config(target)
@@ -80,7 +80,7 @@ class ZooKeeperAccess:
 
     def source(self, expected_cluster_id: Callable[[], str | None]) -> ZooKeeperSource:
         """Create a metadata source that watches this ZooKeeper ensemble."""
-        from ktui._adapters.zookeeper.source import ZooKeeperSource
+        from ktui.adapters.zookeeper.source import ZooKeeperSource
 
         return ZooKeeperSource(
             self._ensemble,
@@ -94,8 +94,8 @@ class ZooKeeperAccess:
 
         Raises AdapterError if that fails.
         """
-        from ktui._adapters.zookeeper.cluster_lookup import read_registrations
-        from ktui._adapters.zookeeper.connection.session import KazooSession
+        from ktui.adapters.zookeeper.cluster_lookup import read_registrations
+        from ktui.adapters.zookeeper.connection.session import KazooSession
 
         session = KazooSession(self._ensemble, self._config, lambda state: None, lambda path: None)
         session.start()
@@ -110,7 +110,7 @@ class ZooKeeperAccess:
         These are advertised addresses, so `identity` is pinned to the cluster ID stored in ZooKeeper. Raises
         ConnectError if there is no such broker, and ConfigError if the cluster has left ZooKeeper.
         """
-        from ktui._adapters.zookeeper.cluster_lookup import look_up_cluster
+        from ktui.adapters.zookeeper.cluster_lookup import look_up_cluster
 
         found = await look_up_cluster(
             self._ensemble, self._config, security_protocol=self._protocol, timeout_s=self._timeout_s

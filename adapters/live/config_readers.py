@@ -6,15 +6,15 @@ import asyncio
 from collections.abc import Mapping
 from typing import TYPE_CHECKING
 
-from ktui._adapters.client.connections.blocking.classify import is_zookeeper_broker
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.client.connections.link import Link
-from ktui._adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.connections.blocking.classify import is_zookeeper_broker
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.connections.pool import BrokerPool
 
 if TYPE_CHECKING:
-    from ktui._adapters.zookeeper.configs.reader import TopicConfigReader
-    from ktui._adapters.zookeeper.source import ZooKeeperSource
+    from ktui.adapters.zookeeper.configs.reader import TopicConfigReader
+    from ktui.adapters.zookeeper.source import ZooKeeperSource
 
 
 class ConfigReaders:
@@ -33,7 +33,7 @@ class ConfigReaders:
 
     def get(self) -> TopicConfigReader:
         if self.current is None or self.current.identity is not self._pool.identity:
-            from ktui._adapters.zookeeper.configs.reader import TopicConfigReader
+            from ktui.adapters.zookeeper.configs.reader import TopicConfigReader
 
             self._retire()
             self.current = TopicConfigReader(self._pool, self._target, self.source, self.topic_ids)
@@ -41,7 +41,7 @@ class ConfigReaders:
 
     async def diagnose(self) -> TopicConfigReader | None:
         """Return the reader after a full dial, or None if the broker does not use ZooKeeper. Raises AdapterError."""
-        from ktui._adapters.client.client import KafkaClient
+        from ktui.adapters.client.client import KafkaClient
 
         client = KafkaClient(self._pool, timeout_s=self._target.timeout_s)
         return await client.on_any_broker(ApiKey.DESCRIBE_CONFIGS, self._dial)

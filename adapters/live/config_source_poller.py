@@ -9,25 +9,25 @@ from dataclasses import replace
 from math import inf
 from typing import TYPE_CHECKING, Final
 
-from ktui._adapters.client.connections.blocking.policy import OVERRIDE, Reach, Role, how_to_end_wait
-from ktui._adapters.client.requests.config_reader import config_reader_for
-from ktui._adapters.cluster.events import SourceState
-from ktui._adapters.cluster.model import (
+from ktui.adapters.client.connections.blocking.policy import OVERRIDE, Reach, Role, how_to_end_wait
+from ktui.adapters.client.requests.config_reader import config_reader_for
+from ktui.adapters.cluster.events import SourceState
+from ktui.adapters.cluster.model import (
     DISCOVERED_ZOOKEEPER,
     TOPIC_CONFIGS,
     ClusterSnapshot,
     Mode,
     ReadFailure,
 )
-from ktui._adapters.common.errors import AdapterError, FailureKind
-from ktui._adapters.live.config_readers import ConfigReaders
-from ktui._adapters.polling.poller import Poller, PollState
-from ktui._adapters.polling.settings import SettingsPoller
-from ktui._adapters.polling.topics import TopicsPoller
+from ktui.adapters.common.errors import AdapterError, FailureKind
+from ktui.adapters.live.config_readers import ConfigReaders
+from ktui.adapters.polling.poller import Poller, PollState
+from ktui.adapters.polling.settings import SettingsPoller
+from ktui.adapters.polling.topics import TopicsPoller
 
 if TYPE_CHECKING:
-    from ktui._adapters.zookeeper.configs.last_values import LastValues
-    from ktui._adapters.zookeeper.configs.reader import TopicConfigReader
+    from ktui.adapters.zookeeper.configs.last_values import LastValues
+    from ktui.adapters.zookeeper.configs.reader import TopicConfigReader
 
 _MIN_PASS_S: Final = 3.0
 """Long enough for the open screen to repeat its own requests, and for a new topic to appear in the metadata."""

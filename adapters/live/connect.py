@@ -9,44 +9,44 @@ from dataclasses import dataclass, field
 from functools import cached_property, partial
 from typing import TYPE_CHECKING, Final, Generic, TypeVar, cast
 
-from ktui._adapters.changes.lock import WriteLock
-from ktui._adapters.client.connections.blocking.policy import Role
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.client.connections.pool import BrokerPool
-from ktui._adapters.client.connections.timeouts import network_timeout
-from ktui._adapters.client.requests.config_values import ConfigResourceType
-from ktui._adapters.cluster.model import Mode
-from ktui._adapters.cluster.source import ClusterSource
-from ktui._adapters.cluster.stale_sizes import brokers_with_stale_sizes, has_stale_size
-from ktui._adapters.common.errors import ConnectStep, WrongClusterError, ZooKeeperConnectError
-from ktui._adapters.common.web_address import parse_web_addresses
-from ktui._adapters.live.advice import with_advice
-from ktui._adapters.live.broker_lookup import BrokerLookup, create_broker_lookup
-from ktui._adapters.live.poll_source import PollSource
-from ktui._adapters.live.snapshot_publisher import SnapshotPublisher
-from ktui._adapters.live.supervision import supervise, supervise_watch
-from ktui._adapters.polling.head_start import HeadStart
-from ktui._adapters.polling.poller import QUICK_TIMEOUT_S
-from ktui._adapters.polling.scope import LIVE, Scope
-from ktui._adapters.tunnels import login_gate
+from ktui.adapters.changes.lock import WriteLock
+from ktui.adapters.client.connections.blocking.policy import Role
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.connections.timeouts import network_timeout
+from ktui.adapters.client.requests.config_values import ConfigResourceType
+from ktui.adapters.cluster.model import Mode
+from ktui.adapters.cluster.source import ClusterSource
+from ktui.adapters.cluster.stale_sizes import brokers_with_stale_sizes, has_stale_size
+from ktui.adapters.common.errors import ConnectStep, WrongClusterError, ZooKeeperConnectError
+from ktui.adapters.common.web_address import parse_web_addresses
+from ktui.adapters.live.advice import with_advice
+from ktui.adapters.live.broker_lookup import BrokerLookup, create_broker_lookup
+from ktui.adapters.live.poll_source import PollSource
+from ktui.adapters.live.snapshot_publisher import SnapshotPublisher
+from ktui.adapters.live.supervision import supervise, supervise_watch
+from ktui.adapters.polling.head_start import HeadStart
+from ktui.adapters.polling.poller import QUICK_TIMEOUT_S
+from ktui.adapters.polling.scope import LIVE, Scope
+from ktui.adapters.tunnels import login_gate
 
 if TYPE_CHECKING:
-    from ktui._adapters.changes.change import Change
-    from ktui._adapters.changes.executor import ChangeExecutor
-    from ktui._adapters.changes.log_level_timers import LogLevelTimers
-    from ktui._adapters.changes.operations.alter_config import AlterConfig
-    from ktui._adapters.changes.operations.set_log_level import SetLogLevel
-    from ktui._adapters.changes.operations.unregister_broker import UnregisterBroker
-    from ktui._adapters.changes.plan import ChangePlan
-    from ktui._adapters.connectors.model import Connector
-    from ktui._adapters.connectors.poller import ConnectorPollerGroup
-    from ktui._adapters.connectors.state_times import InstanceId
-    from ktui._adapters.groups.poller import GroupPoller
-    from ktui._adapters.latency.poller import LatencyPoller
-    from ktui._adapters.live.state_publisher import StatePublisher
-    from ktui._adapters.metadata_log.source import MetadataLogSource
-    from ktui._adapters.transactions.poller import TransactionPoller
-    from ktui._adapters.zookeeper.source import ZooKeeperSource
+    from ktui.adapters.changes.change import Change
+    from ktui.adapters.changes.executor import ChangeExecutor
+    from ktui.adapters.changes.log_level_timers import LogLevelTimers
+    from ktui.adapters.changes.operations.alter_config import AlterConfig
+    from ktui.adapters.changes.operations.set_log_level import SetLogLevel
+    from ktui.adapters.changes.operations.unregister_broker import UnregisterBroker
+    from ktui.adapters.changes.plan import ChangePlan
+    from ktui.adapters.connectors.model import Connector
+    from ktui.adapters.connectors.poller import ConnectorPollerGroup
+    from ktui.adapters.connectors.state_times import InstanceId
+    from ktui.adapters.groups.poller import GroupPoller
+    from ktui.adapters.latency.poller import LatencyPoller
+    from ktui.adapters.live.state_publisher import StatePublisher
+    from ktui.adapters.metadata_log.source import MetadataLogSource
+    from ktui.adapters.transactions.poller import TransactionPoller
+    from ktui.adapters.zookeeper.source import ZooKeeperSource
 
     Maker = TypeVar("Maker", bound=SnapshotPublisher, default=StatePublisher)
 else:  # defaults of type variables need Python 3.13
@@ -87,8 +87,8 @@ class LiveCluster(Generic[Maker]):
     @cached_property
     def operator(self) -> ChangeExecutor:
         """Return the executor through which all changes to this cluster are made."""
-        from ktui._adapters.changes.executor import ChangeExecutor
-        from ktui._adapters.changes.kafka_admin import BrokerAdmin
+        from ktui.adapters.changes.executor import ChangeExecutor
+        from ktui.adapters.changes.kafka_admin import BrokerAdmin
 
         admin = BrokerAdmin(
             self.pool,
@@ -120,7 +120,7 @@ class LiveCluster(Generic[Maker]):
     @cached_property
     def log_level_timers(self) -> LogLevelTimers:
         """Return the timers that restore temporary log levels."""
-        from ktui._adapters.changes.log_level_timers import LogLevelTimers
+        from ktui.adapters.changes.log_level_timers import LogLevelTimers
 
         return LogLevelTimers(self.operator)
 
@@ -141,7 +141,7 @@ class LiveCluster(Generic[Maker]):
 
     def _on_change_applied(self, change: Change) -> None:
         """Update what polling would not: an unregistered broker, and the configs that a console does not poll."""
-        from ktui._adapters.changes.registry import operation_for
+        from ktui.adapters.changes.registry import operation_for
 
         name = operation_for(change).name
         if name in _CONFIG_OPERATIONS and self.poll.config_source is not None:
@@ -166,8 +166,8 @@ class LiveCluster(Generic[Maker]):
     @cached_property
     def groups(self) -> GroupPoller:
         """Return the group watcher, which polls consumer groups while they are being viewed."""
-        from ktui._adapters.groups.history.commit_patterns import CommitPatternReader
-        from ktui._adapters.groups.poller import GroupPoller
+        from ktui.adapters.groups.history.commit_patterns import CommitPatternReader
+        from ktui.adapters.groups.poller import GroupPoller
 
         snapshot, poll = self.pictures.snapshot, self.poll
         return GroupPoller(
@@ -181,7 +181,7 @@ class LiveCluster(Generic[Maker]):
     @cached_property
     def transactions(self) -> TransactionPoller:
         """Return the poller that scans the cluster for hanging transactions."""
-        from ktui._adapters.transactions.poller import TransactionPoller
+        from ktui.adapters.transactions.poller import TransactionPoller
 
         return TransactionPoller(
             self.pool,
@@ -195,9 +195,9 @@ class LiveCluster(Generic[Maker]):
         """Return the connector watcher, or None if no Connect worker is configured."""
         if not self.target.connect:
             return None
-        from ktui._adapters.connectors.clusters import create_workers
-        from ktui._adapters.connectors.members import ConnectMembers
-        from ktui._adapters.connectors.poller import ConnectorPollerGroup
+        from ktui.adapters.connectors.clusters import create_workers
+        from ktui.adapters.connectors.members import ConnectMembers
+        from ktui.adapters.connectors.poller import ConnectorPollerGroup
 
         members = ConnectMembers(self.pool, self.pictures.snapshot)
         return ConnectorPollerGroup(
@@ -208,13 +208,13 @@ class LiveCluster(Generic[Maker]):
         )
 
     def _create_latency_poller(self) -> LatencyPoller:
-        from ktui._adapters.latency.poller import LatencyPoller
+        from ktui.adapters.latency.poller import LatencyPoller
 
         return LatencyPoller(self.poll.state, self.pictures.snapshot, self.poll.enable_metrics())
 
     async def _watch_flows(self) -> None:
-        from ktui._adapters.client.client import KafkaClient
-        from ktui._adapters.mirror.poller import FlowPoller
+        from ktui.adapters.client.client import KafkaClient
+        from ktui.adapters.mirror.poller import FlowPoller
 
         client = KafkaClient(self.pool, timeout_s=self.target.timeout_s)
         poller = FlowPoller(client, self.pictures.snapshot, lambda: self.groups.view)
@@ -222,7 +222,7 @@ class LiveCluster(Generic[Maker]):
 
     async def _state_times(self, connectors: Sequence[Connector]) -> Mapping[InstanceId, float] | None:
         """Read when each connector and task entered its current state, or return None until the topics are loaded."""
-        from ktui._adapters.connectors.status_log import read_state_times
+        from ktui.adapters.connectors.status_log import read_state_times
 
         snapshot = self.pictures.snapshot()
         return await read_state_times(self.pool, snapshot.topics, connectors) if snapshot.is_loaded else None
@@ -237,7 +237,7 @@ class LiveCluster(Generic[Maker]):
                 tasks.create_task(watch, name="connectors")
             if with_groups:
                 if not self.checks_may_start.is_set():
-                    from ktui._adapters.groups.snapshot import GroupsSnapshot
+                    from ktui.adapters.groups.snapshot import GroupsSnapshot
 
                     self.pictures.take_groups(GroupsSnapshot())  # Unchecked groups must not count as healthy.
                     await self.checks_may_start.wait()
@@ -447,12 +447,12 @@ def _controller_pool(target: ConnectionConfig, brokers: BrokerPool) -> BrokerPoo
 
 
 def _create_state_publisher() -> StatePublisher:
-    from ktui._adapters.live.state_publisher import StatePublisher
+    from ktui.adapters.live.state_publisher import StatePublisher
 
     return StatePublisher()
 
 
 def _create_metadata_log_source(poll: PollSource) -> MetadataLogSource:
-    from ktui._adapters.metadata_log.source import MetadataLogSource
+    from ktui.adapters.metadata_log.source import MetadataLogSource
 
     return MetadataLogSource(poll.state)

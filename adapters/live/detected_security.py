@@ -6,22 +6,22 @@ from collections.abc import Sequence
 from functools import partial
 from typing import Final
 
-from ktui._adapters.authentication.security import Security, SecurityProtocol, TlsSettings
-from ktui._adapters.client.client import KafkaClient
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.connections.pool import BrokerPool
-from ktui._adapters.client.connections.race import first_success
-from ktui._adapters.client.requests.sasl_handshake import enabled_mechanisms
-from ktui._adapters.common.addresses import Address, parse_addresses
-from ktui._adapters.common.errors import (
+from ktui.adapters.authentication.security import Security, SecurityProtocol, TlsSettings
+from ktui.adapters.client.client import KafkaClient
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.connections.race import first_success
+from ktui.adapters.client.requests.sasl_handshake import enabled_mechanisms
+from ktui.adapters.common.addresses import Address, parse_addresses
+from ktui.adapters.common.errors import (
     AdapterError,
     ConnectError,
     ConnectStep,
     FailureKind,
     NotSupportedError,
 )
-from ktui._adapters.tunnels.tunnel import Tunnel
-from ktui._frozen import frozen
+from ktui.adapters.tunnels.tunnel import Tunnel
+from ktui.frozen import frozen
 
 _STAGGER_S: Final = 0.25
 _STEPS_AFTER_CONNECT: Final = (ConnectStep.TLS, ConnectStep.PROTOCOL)
@@ -77,9 +77,9 @@ async def _detect_via_zookeeper(
     text: str, tls: TlsSettings, via: Tunnel | None, timeout_s: float
 ) -> DetectedSecurity:
     """Find the brokers registered in ZooKeeper, and detect their security protocol."""
-    from ktui._adapters.zookeeper.cluster_lookup import look_up_cluster
-    from ktui._adapters.zookeeper.connection.ensemble import parse_ensemble
-    from ktui._adapters.zookeeper.connection.zk_config import load_zk_config
+    from ktui.adapters.zookeeper.cluster_lookup import look_up_cluster
+    from ktui.adapters.zookeeper.connection.ensemble import parse_ensemble
+    from ktui.adapters.zookeeper.connection.zk_config import load_zk_config
 
     ensemble = parse_ensemble(text, "address")
     for protocol in SecurityProtocol:

@@ -12,23 +12,23 @@ from functools import partial
 from time import perf_counter
 from typing import Final
 
-from ktui._adapters.authentication.certificate_validity import CertificateValidity
-from ktui._adapters.authentication.security import Security
-from ktui._adapters.client.client import KafkaClient
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.client.connections.connection import ConnectionOpener
-from ktui._adapters.client.connections.identity import ClusterIdentity
-from ktui._adapters.client.connections.pool import BrokerPool
-from ktui._adapters.client.connections.reasons import first_request_error
-from ktui._adapters.client.protocol.acl_operation import AclOperation
-from ktui._adapters.client.requests.api_versions import api_versions, detect_mode
-from ktui._adapters.client.requests.cluster_id import read_cluster_id
-from ktui._adapters.client.requests.describe_cluster import ClusterDescription, describe_cluster
-from ktui._adapters.client.wrong_addresses import describe_wrong_address, find_reached_broker
-from ktui._adapters.cluster.model import Mode
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.errors import (
+from ktui.adapters.authentication.certificate_validity import CertificateValidity
+from ktui.adapters.authentication.security import Security
+from ktui.adapters.client.client import KafkaClient
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.connections.connection import ConnectionOpener
+from ktui.adapters.client.connections.identity import ClusterIdentity
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.connections.reasons import first_request_error
+from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.client.requests.api_versions import api_versions, detect_mode
+from ktui.adapters.client.requests.cluster_id import read_cluster_id
+from ktui.adapters.client.requests.describe_cluster import ClusterDescription, describe_cluster
+from ktui.adapters.client.wrong_addresses import describe_wrong_address, find_reached_broker
+from ktui.adapters.cluster.model import Mode
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import (
     AdapterError,
     AuthenticationBackoffError,
     AuthorizationError,
@@ -37,9 +37,9 @@ from ktui._adapters.common.errors import (
     ConnectStep,
     FailureKind,
 )
-from ktui._adapters.polling.proxied_release import infer_broker_release
-from ktui._adapters.polling.shared_addresses import SharedAddress, find_shared_addresses
-from ktui._frozen import frozen
+from ktui.adapters.polling.proxied_release import infer_broker_release
+from ktui.adapters.polling.shared_addresses import SharedAddress, find_shared_addresses
+from ktui.frozen import frozen
 
 BOOTSTRAP: Final = "bootstrap"
 CONTROLLER: Final = "controller"

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from typing import Final
 
-from ktui._adapters.cluster.model import ZOOKEEPER_SERVER, Mode
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.formats import counted
-from ktui._adapters.polling.poller import Poller, PollState
-from ktui._adapters.zookeeper.ensemble_health import OBSERVER, DegradedEnsemble, assess_ensemble
-from ktui._adapters.zookeeper.source import ZooKeeperSource
+from ktui.adapters.cluster.model import ZOOKEEPER_SERVER, Mode
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.formats import counted
+from ktui.adapters.polling.poller import Poller, PollState
+from ktui.adapters.zookeeper.ensemble_health import OBSERVER, DegradedEnsemble, assess_ensemble
+from ktui.adapters.zookeeper.source import ZooKeeperSource
 
 _PERIOD_S: Final = 30.0
 _DEGRADED_PERIOD_S: Final = 5.0

@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from ktui._adapters.cluster.model import ClusterSnapshot
-from ktui._adapters.placement.brokers import can_receive, is_measured
-from ktui._adapters.placement.preconditions import can_reach_factor, missing_racks, polled_brokers
-from ktui._adapters.problems.model import Problem, SuggestedAction
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.placement.brokers import can_receive, is_measured
+from ktui.adapters.placement.preconditions import can_reach_factor, missing_racks, polled_brokers
+from ktui.adapters.problems.model import Problem, SuggestedAction
 
 
 def placement_obstacle(snapshot: ClusterSnapshot, problem: Problem) -> str | None:

@@ -8,11 +8,11 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import Final
 
-from ktui._adapters.cluster.displaced_leaders import count_displaced_leaders
-from ktui._adapters.cluster.model import ClusterSnapshot
-from ktui._adapters.cluster.problems.quorum_lag import is_caught_up
-from ktui._adapters.cluster.problems.quorum_replicas import replicas_of
-from ktui._adapters.problems.model import Problem, SuggestedAction
+from ktui.adapters.cluster.displaced_leaders import count_displaced_leaders
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.cluster.problems.quorum_lag import is_caught_up
+from ktui.adapters.cluster.problems.quorum_replicas import replicas_of
+from ktui.adapters.problems.model import Problem, SuggestedAction
 
 _NEED_CONTROLLER: Final = frozenset(
     {
@@ -43,7 +43,7 @@ def _obstacle(snapshot: ClusterSnapshot, problem: Problem) -> tuple[SuggestedAct
             return SuggestedAction.WAIT, "the preferred leaders are not in sync yet"
         case SuggestedAction.REASSIGN | SuggestedAction.FREE_SPACE:
             # Most clusters have no such problem, and the planner is slow to import.
-            from ktui._adapters.live.feasible_placements import placement_obstacle
+            from ktui.adapters.live.feasible_placements import placement_obstacle
 
             if reason := placement_obstacle(snapshot, problem):
                 return SuggestedAction.LOOK, reason

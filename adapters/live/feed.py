@@ -15,16 +15,16 @@ from contextlib import contextmanager
 from math import inf
 from typing import TypeVar
 
-from ktui._adapters.changes.lock import WriteLock
-from ktui._adapters.client.connections.blocking.policy import Role
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.common.errors import NoResponseError
-from ktui._adapters.common.ui_priority import ScreenPriority, create_yielding_loop
-from ktui._adapters.groups.snapshot import GroupInterest
-from ktui._adapters.live.connect import LiveCluster, make_cluster
-from ktui._adapters.live.state_publisher import ClusterState, StateCallback, StatePublisher
+from ktui.adapters.changes.lock import WriteLock
+from ktui.adapters.client.connections.blocking.policy import Role
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.errors import NoResponseError
+from ktui.adapters.common.ui_priority import ScreenPriority, create_yielding_loop
+from ktui.adapters.groups.snapshot import GroupInterest
+from ktui.adapters.live.connect import LiveCluster, make_cluster
+from ktui.adapters.live.state_publisher import ClusterState, StateCallback, StatePublisher
 
-log = logging.getLogger("ktui.adapters.live.feed")
+log = logging.getLogger(__name__)
 
 T = TypeVar("T")
 
@@ -181,7 +181,7 @@ class Feed:
     def _publish(self, state: ClusterState) -> None:
         """Pass a new cluster state to `witness` and to the subscriber."""
         if self.cluster.target.guarded_profiles:
-            from ktui._adapters.client.connections.guarded_profiles import with_masks
+            from ktui.adapters.client.connections.guarded_profiles import with_masks
 
             self.cluster.target = with_masks(self.cluster.target, state.snapshot.cluster_id)
         self.witness(state)

@@ -8,8 +8,8 @@ from contextvars import ContextVar
 from typing import TYPE_CHECKING
 
 if TYPE_CHECKING:
-    from ktui._adapters.client.confirmation.model import Confirmation
-    from ktui._adapters.client.connections.config import ConnectionConfig
+    from ktui.adapters.client.confirmation.model import Confirmation
+    from ktui.adapters.client.connections.config import ConnectionConfig
 
 
 class MetadataNotes:

@@ -9,20 +9,20 @@ from contextlib import asynccontextmanager, suppress
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any, Final
 
-from ktui._adapters.client.confirmation.confirm import read_confirmed
-from ktui._adapters.client.confirmation.model import Confirmation
-from ktui._adapters.client.connections.blocking.persistence import has_persistent_state
-from ktui._adapters.client.connections.blocking.policy import Role
-from ktui._adapters.client.connections.cluster_options import cluster_options
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.client.connections.pool import BrokerPool
-from ktui._adapters.client.connections.timeouts import network_timeout
-from ktui._adapters.cluster.misreported_brokers import (
+from ktui.adapters.client.confirmation.confirm import read_confirmed
+from ktui.adapters.client.confirmation.model import Confirmation
+from ktui.adapters.client.connections.blocking.persistence import has_persistent_state
+from ktui.adapters.client.connections.blocking.policy import Role
+from ktui.adapters.client.connections.cluster_options import cluster_options
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.connections.timeouts import network_timeout
+from ktui.adapters.cluster.misreported_brokers import (
     absent_brokers,
     brokers_without_listener,
     possibly_fenced_brokers,
 )
-from ktui._adapters.cluster.model import (
+from ktui.adapters.cluster.model import (
     CUT_OFF_FAULT,
     HUNG,
     INTERNAL_TOPIC,
@@ -34,32 +34,32 @@ from ktui._adapters.cluster.model import (
     Mode,
     ReadFailure,
 )
-from ktui._adapters.cluster.problems.brokers import check_cluster_mismatch
-from ktui._adapters.cluster.problems.node_states import without_down_controller
-from ktui._adapters.cluster.served_topics import ServedTopics
-from ktui._adapters.common.concurrency import in_background
-from ktui._adapters.common.errors import (
+from ktui.adapters.cluster.problems.brokers import check_cluster_mismatch
+from ktui.adapters.cluster.problems.node_states import without_down_controller
+from ktui.adapters.cluster.served_topics import ServedTopics
+from ktui.adapters.common.concurrency import in_background
+from ktui.adapters.common.errors import (
     AdapterError,
     ConnectError,
     FailureKind,
     NoResponseError,
     WrongClusterError,
 )
-from ktui._adapters.common.suggestions import naming_cluster
-from ktui._adapters.live.connect import LiveCluster, make_cluster, require_one_cluster
-from ktui._adapters.live.metadata_notes import METADATA_NOTES
-from ktui._adapters.live.snapshot_publisher import SnapshotPublisher
-from ktui._adapters.polling.eligible_leaders import EligibleLeadersPoller
-from ktui._adapters.polling.head_start import HeadStart
-from ktui._adapters.polling.named_topics import NamedTopicsPoller
-from ktui._adapters.polling.scope import LIVE, Scope
+from ktui.adapters.common.suggestions import naming_cluster
+from ktui.adapters.live.connect import LiveCluster, make_cluster, require_one_cluster
+from ktui.adapters.live.metadata_notes import METADATA_NOTES
+from ktui.adapters.live.snapshot_publisher import SnapshotPublisher
+from ktui.adapters.polling.eligible_leaders import EligibleLeadersPoller
+from ktui.adapters.polling.head_start import HeadStart
+from ktui.adapters.polling.named_topics import NamedTopicsPoller
+from ktui.adapters.polling.scope import LIVE, Scope
 
 if TYPE_CHECKING:
-    from ktui._adapters.changes.executor import ChangeExecutor
-    from ktui._adapters.changes.log_level_timers import LogLevelTimers
-    from ktui._adapters.polling.poller import PollState
-    from ktui._adapters.timeline.timeline import Timeline
-    from ktui._adapters.zookeeper.source import ZooKeeperSource
+    from ktui.adapters.changes.executor import ChangeExecutor
+    from ktui.adapters.changes.log_level_timers import LogLevelTimers
+    from ktui.adapters.polling.poller import PollState
+    from ktui.adapters.timeline.timeline import Timeline
+    from ktui.adapters.zookeeper.source import ZooKeeperSource
 
 GRACE_S: Final = 0.5
 """The extra time that lets a request hit its own timeout first, so that its error names the address and step."""
@@ -554,7 +554,7 @@ def require_topics(snapshot: ClusterSnapshot) -> ClusterSnapshot:
 
 def _create_state_publisher(changed: asyncio.Event) -> SnapshotPublisher:
     """Create a state publisher that sets `changed` for each new cluster state."""
-    from ktui._adapters.live.state_publisher import StatePublisher
+    from ktui.adapters.live.state_publisher import StatePublisher
 
     return StatePublisher(lambda state: changed.set())
 

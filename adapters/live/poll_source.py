@@ -7,49 +7,49 @@ from collections.abc import Awaitable, Callable, Collection, Mapping
 from functools import cached_property
 from typing import TYPE_CHECKING, Final
 
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.client.connections.pool import BrokerPool
-from ktui._adapters.client.requests.describe_quorum import QuorumResponse
-from ktui._adapters.cluster.events import SourceName
-from ktui._adapters.cluster.model import ClusterSnapshot, Mode
-from ktui._adapters.cluster.source import EventSink
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.errors import AdapterError
-from ktui._adapters.live.config_readers import ConfigReaders
-from ktui._adapters.live.config_source_poller import ConfigSourcePoller
-from ktui._adapters.polling.advertised import AdvertisedPoller
-from ktui._adapters.polling.brokers import BrokersPoller
-from ktui._adapters.polling.certificates import CertificatesPoller
-from ktui._adapters.polling.controller import ControllerPoller
-from ktui._adapters.polling.cut_off import CutOffPoller
-from ktui._adapters.polling.defaults import DefaultsPoller
-from ktui._adapters.polling.disks import DisksPoller
-from ktui._adapters.polling.each_controller import EachControllerPoller
-from ktui._adapters.polling.eligible_leaders import EligibleLeadersPoller
-from ktui._adapters.polling.head_start import HeadStart
-from ktui._adapters.polling.internal_topics import InternalTopicsPoller
-from ktui._adapters.polling.liveness import LivenessPoller
-from ktui._adapters.polling.log_coverage import LogCoverage
-from ktui._adapters.polling.mismatches import MismatchPoller
-from ktui._adapters.polling.missing_listeners import MissingListenerPoller
-from ktui._adapters.polling.mode_and_log_dirs import LogDirsPoller, ModePoller, ReassignmentsPoller
-from ktui._adapters.polling.named_topics import NamedTopicsPoller
-from ktui._adapters.polling.poller import Poller, PollState
-from ktui._adapters.polling.scope import LIVE, Scope
-from ktui._adapters.polling.settings import SettingsPoller
-from ktui._adapters.polling.shared_addresses import SharedAddressPoller
-from ktui._adapters.polling.stale_views import StaleViewPoller
-from ktui._adapters.polling.throttles import ThrottlesPoller
-from ktui._adapters.polling.topics import TopicsPoller, VisibleTopicsPoller
-from ktui._adapters.polling.topics_first import TopicsFirst
-from ktui._adapters.polling.wrong_addresses import WrongAddressPoller
-from ktui._adapters.polling.zookeeper_witness import ZooKeeperWitnessPoller
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.requests.describe_quorum import QuorumResponse
+from ktui.adapters.cluster.events import SourceName
+from ktui.adapters.cluster.model import ClusterSnapshot, Mode
+from ktui.adapters.cluster.source import EventSink
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.live.config_readers import ConfigReaders
+from ktui.adapters.live.config_source_poller import ConfigSourcePoller
+from ktui.adapters.polling.advertised import AdvertisedPoller
+from ktui.adapters.polling.brokers import BrokersPoller
+from ktui.adapters.polling.certificates import CertificatesPoller
+from ktui.adapters.polling.controller import ControllerPoller
+from ktui.adapters.polling.cut_off import CutOffPoller
+from ktui.adapters.polling.defaults import DefaultsPoller
+from ktui.adapters.polling.disks import DisksPoller
+from ktui.adapters.polling.each_controller import EachControllerPoller
+from ktui.adapters.polling.eligible_leaders import EligibleLeadersPoller
+from ktui.adapters.polling.head_start import HeadStart
+from ktui.adapters.polling.internal_topics import InternalTopicsPoller
+from ktui.adapters.polling.liveness import LivenessPoller
+from ktui.adapters.polling.log_coverage import LogCoverage
+from ktui.adapters.polling.mismatches import MismatchPoller
+from ktui.adapters.polling.missing_listeners import MissingListenerPoller
+from ktui.adapters.polling.mode_and_log_dirs import LogDirsPoller, ModePoller, ReassignmentsPoller
+from ktui.adapters.polling.named_topics import NamedTopicsPoller
+from ktui.adapters.polling.poller import Poller, PollState
+from ktui.adapters.polling.scope import LIVE, Scope
+from ktui.adapters.polling.settings import SettingsPoller
+from ktui.adapters.polling.shared_addresses import SharedAddressPoller
+from ktui.adapters.polling.stale_views import StaleViewPoller
+from ktui.adapters.polling.throttles import ThrottlesPoller
+from ktui.adapters.polling.topics import TopicsPoller, VisibleTopicsPoller
+from ktui.adapters.polling.topics_first import TopicsFirst
+from ktui.adapters.polling.wrong_addresses import WrongAddressPoller
+from ktui.adapters.polling.zookeeper_witness import ZooKeeperWitnessPoller
 
 if TYPE_CHECKING:
-    from ktui._adapters.rates.sampling.broker_counters import MetricsPoller
-    from ktui._adapters.rates.sampling.poller import RatesPoller
-    from ktui._adapters.rates.snapshot import RatesSnapshot
-    from ktui._adapters.zookeeper.source import ZooKeeperSource
+    from ktui.adapters.rates.sampling.broker_counters import MetricsPoller
+    from ktui.adapters.rates.sampling.poller import RatesPoller
+    from ktui.adapters.rates.snapshot import RatesSnapshot
+    from ktui.adapters.zookeeper.source import ZooKeeperSource
 
 FindBrokers = Callable[[], Awaitable[tuple[Address, ...]]]
 """A function that finds bootstrap addresses when none were given."""
@@ -240,7 +240,7 @@ class PollSource:
 
     def add_zookeeper_checks(self, zookeeper: ZooKeeperSource) -> None:
         """Add the checks that need ZooKeeper's address. Call this before `run`."""
-        from ktui._adapters.live.ensemble_poller import EnsemblePoller
+        from ktui.adapters.live.ensemble_poller import EnsemblePoller
 
         self.zookeeper_witness.reports_no_quorum = zookeeper.reports_no_quorum
         self.zookeeper_witness.has_stopped = zookeeper.has_stopped
@@ -281,7 +281,7 @@ class PollSource:
     @cached_property
     def rates(self) -> RatesPoller:
         """Return the rates poller. It is created on first use, so that commands without rates avoid its imports."""
-        from ktui._adapters.rates.sampling.poller import RatesPoller
+        from ktui.adapters.rates.sampling.poller import RatesPoller
 
         return RatesPoller(
             self.state,
@@ -293,7 +293,7 @@ class PollSource:
 
     def _add_rate_pollers(self) -> None:
         """Enable the pollers for throughput, idle topics and, if configured, broker metrics."""
-        from ktui._adapters.rates.sampling.idle_poller import IdleTopicsPoller
+        from ktui.adapters.rates.sampling.idle_poller import IdleTopicsPoller
 
         self._pollers += [self.rates, IdleTopicsPoller(self.rates), WrongAddressPoller(self.state)]
         self.enable_metrics()
@@ -301,7 +301,7 @@ class PollSource:
     def enable_metrics(self) -> MetricsPoller | None:
         """Return the poller of the brokers' metrics, or None without any URLs. Call this before `run`."""
         if self._metrics is None and self.state.target.has_metrics:
-            from ktui._adapters.rates.sampling.broker_counters import MetricsPoller
+            from ktui.adapters.rates.sampling.broker_counters import MetricsPoller
 
             self._metrics = MetricsPoller(self.state, self.rates.store.exact, self._snapshot)
             self._pollers.append(self._metrics)

@@ -7,7 +7,7 @@ from math import inf
 from operator import is_
 from typing import TYPE_CHECKING, Final
 
-from ktui._adapters.cluster.model import (
+from ktui.adapters.cluster.model import (
     MIN_ISR,
     NO_ZOOKEEPER,
     VERSIONS,
@@ -16,7 +16,7 @@ from ktui._adapters.cluster.model import (
     Mode,
     is_same_except_quorum,
 )
-from ktui._adapters.cluster.problems.brokers import (
+from ktui.adapters.cluster.problems.brokers import (
     check_cluster_mismatch,
     check_cluster_unreachable,
     check_cut_off_brokers,
@@ -27,41 +27,41 @@ from ktui._adapters.cluster.problems.brokers import (
     mark_if_starting,
     mark_if_zookeeper_suspected,
 )
-from ktui._adapters.cluster.problems.catching_up import CatchUpProblems
-from ktui._adapters.cluster.problems.controllers import check_controllers, suspect_combined_nodes
-from ktui._adapters.cluster.problems.flapping import FlappingBrokers
-from ktui._adapters.cluster.problems.internal_topics import check_internal_topics
-from ktui._adapters.cluster.problems.node_states import is_zookeeper_suspected
-from ktui._adapters.cluster.problems.notes import (
+from ktui.adapters.cluster.problems.catching_up import CatchUpProblems
+from ktui.adapters.cluster.problems.controllers import check_controllers, suspect_combined_nodes
+from ktui.adapters.cluster.problems.flapping import FlappingBrokers
+from ktui.adapters.cluster.problems.internal_topics import check_internal_topics
+from ktui.adapters.cluster.problems.node_states import is_zookeeper_suspected
+from ktui.adapters.cluster.problems.notes import (
     check_blocked_deletions,
     check_mixed_versions,
     check_preferred_leaders,
     check_single_replica_topics,
     check_unfinalized_upgrade,
 )
-from ktui._adapters.cluster.problems.reassignments import check_stalled_reassignments
-from ktui._adapters.cluster.problems.replaced_disks import ReplacedDisks
-from ktui._adapters.cluster.problems.saved_configs import with_config_age
-from ktui._adapters.cluster.problems.storage import check_log_directories
-from ktui._adapters.cluster.problems.unclean import UncleanProblems
-from ktui._adapters.cluster.problems.warnings import check_certificate_expiry, check_leftover_throttles
-from ktui._adapters.cluster.problems.wrong_addresses import check_wrong_addresses
-from ktui._adapters.common.ui_priority import ScreenPriority
-from ktui._adapters.connectors import problems as connector_problems
-from ktui._adapters.connectors.model import CONNECT_NOT_CONFIGURED, ConnectorsSnapshot
-from ktui._adapters.groups.snapshot import EMPTY_GROUPS, GroupsSnapshot
-from ktui._adapters.latency.model import SlowBroker
-from ktui._adapters.latency.problems import check_slow_brokers
-from ktui._adapters.live.feasible_steps import with_feasible_step
-from ktui._adapters.mirror.incoming import MIRROR_FLOWS, NO_FLOWS
-from ktui._adapters.problems.limits import NO_LIMITS, ProblemLimits
-from ktui._adapters.problems.model import Problem
-from ktui._adapters.problems.tracker import ProblemsSnapshot, ProblemTracker
-from ktui._adapters.transactions.model import NOT_SCANNED, TRANSACTIONS, TransactionsSnapshot
-from ktui._adapters.transactions.problems import TransactionProblems
+from ktui.adapters.cluster.problems.reassignments import check_stalled_reassignments
+from ktui.adapters.cluster.problems.replaced_disks import ReplacedDisks
+from ktui.adapters.cluster.problems.saved_configs import with_config_age
+from ktui.adapters.cluster.problems.storage import check_log_directories
+from ktui.adapters.cluster.problems.unclean import UncleanProblems
+from ktui.adapters.cluster.problems.warnings import check_certificate_expiry, check_leftover_throttles
+from ktui.adapters.cluster.problems.wrong_addresses import check_wrong_addresses
+from ktui.adapters.common.ui_priority import ScreenPriority
+from ktui.adapters.connectors import problems as connector_problems
+from ktui.adapters.connectors.model import CONNECT_NOT_CONFIGURED, ConnectorsSnapshot
+from ktui.adapters.groups.snapshot import EMPTY_GROUPS, GroupsSnapshot
+from ktui.adapters.latency.model import SlowBroker
+from ktui.adapters.latency.problems import check_slow_brokers
+from ktui.adapters.live.feasible_steps import with_feasible_step
+from ktui.adapters.mirror.incoming import MIRROR_FLOWS, NO_FLOWS
+from ktui.adapters.problems.limits import NO_LIMITS, ProblemLimits
+from ktui.adapters.problems.model import Problem
+from ktui.adapters.problems.tracker import ProblemsSnapshot, ProblemTracker
+from ktui.adapters.transactions.model import NOT_SCANNED, TRANSACTIONS, TransactionsSnapshot
+from ktui.adapters.transactions.problems import TransactionProblems
 
 if TYPE_CHECKING:
-    from ktui._adapters.groups.problems import GroupProblems
+    from ktui.adapters.groups.problems import GroupProblems
 
 TIME_DEPENDENT_CHECKS: Final[tuple[Callable[[ClusterSnapshot], Iterator[Problem]], ...]] = (
     check_controllers,
@@ -173,7 +173,7 @@ class ProblemDetector:
         if self._groups is None:
             if not (groups.is_listed or groups.details):
                 return []
-            from ktui._adapters.groups.problems import GroupProblems
+            from ktui.adapters.groups.problems import GroupProblems
 
             self._groups = GroupProblems()
         self._groups.limits = self.limits

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import replace
 
-from ktui._adapters.cluster.events import (
+from ktui.adapters.cluster.events import (
     BrokersChanged,
     ClusterEvent,
     ControllerChanged,
@@ -20,13 +20,13 @@ from ktui._adapters.cluster.events import (
     Stamp,
     VersionsInferred,
 )
-from ktui._adapters.cluster.model import ClusterSnapshot
-from ktui._adapters.cluster.reducer_checkpoint import ReducerCheckpoint
-from ktui._adapters.cluster.source_states import SOURCE_PRIORITY
-from ktui._adapters.common.ui_priority import ScreenPriority
-from ktui._adapters.live.snapshot_reducer import SnapshotReducer
-from ktui._adapters.timeline.feed import TimelineFeed
-from ktui._adapters.timeline.timeline import Timeline
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.cluster.reducer_checkpoint import ReducerCheckpoint
+from ktui.adapters.cluster.source_states import SOURCE_PRIORITY
+from ktui.adapters.common.ui_priority import ScreenPriority
+from ktui.adapters.live.snapshot_reducer import SnapshotReducer
+from ktui.adapters.timeline.feed import TimelineFeed
+from ktui.adapters.timeline.timeline import Timeline
 
 
 class TimelineReducer(SnapshotReducer):

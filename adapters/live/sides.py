@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from contextlib import AsyncExitStack
 
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.live.oneshot import open_cluster, require_topics
-from ktui._adapters.polling.scope import WHOLE_CLUSTER
-from ktui._adapters.topic_diff.side import Side
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.live.oneshot import open_cluster, require_topics
+from ktui.adapters.polling.scope import WHOLE_CLUSTER
+from ktui.adapters.topic_diff.side import Side
 
 
 async def open_side(stack: AsyncExitStack, name: str, target: ConnectionConfig) -> Side:

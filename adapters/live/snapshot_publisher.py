@@ -10,19 +10,19 @@ import asyncio
 from collections.abc import Callable, Sequence
 from typing import TYPE_CHECKING, Final
 
-from ktui._adapters.cluster.events import ClusterEvent
-from ktui._adapters.cluster.model import ClusterSnapshot
-from ktui._adapters.live.snapshot_reducer import SnapshotReducer
+from ktui.adapters.cluster.events import ClusterEvent
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.live.snapshot_reducer import SnapshotReducer
 
 if TYPE_CHECKING:
-    from ktui._adapters.connectors.model import ConnectorsSnapshot
-    from ktui._adapters.groups.snapshot import GroupsSnapshot
-    from ktui._adapters.latency.model import LatencySnapshot
-    from ktui._adapters.mirror.incoming import IncomingFlows
-    from ktui._adapters.problems.limits import ProblemLimits
-    from ktui._adapters.rates.snapshot import RatesSnapshot
-    from ktui._adapters.timeline.timeline import Timeline
-    from ktui._adapters.transactions.model import TransactionsSnapshot
+    from ktui.adapters.connectors.model import ConnectorsSnapshot
+    from ktui.adapters.groups.snapshot import GroupsSnapshot
+    from ktui.adapters.latency.model import LatencySnapshot
+    from ktui.adapters.mirror.incoming import IncomingFlows
+    from ktui.adapters.problems.limits import ProblemLimits
+    from ktui.adapters.rates.snapshot import RatesSnapshot
+    from ktui.adapters.timeline.timeline import Timeline
+    from ktui.adapters.transactions.model import TransactionsSnapshot
 
 BATCH_S: Final = 0.05
 """The minimum interval between batches. Events that arrive sooner wait for the next batch."""

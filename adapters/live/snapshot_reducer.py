@@ -10,12 +10,12 @@ from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import replace
 from typing import Final, assert_never
 
-from ktui._adapters.cluster.broker_registry import BrokerRegistry, merge_polled_brokers
-from ktui._adapters.cluster.cluster_mode import ClusterModeTracker
-from ktui._adapters.cluster.disk_sizes import SizeStore
-from ktui._adapters.cluster.dual_write import without_lost_controller
-from ktui._adapters.cluster.elections import CandidatesByTopic
-from ktui._adapters.cluster.events import (
+from ktui.adapters.cluster.broker_registry import BrokerRegistry, merge_polled_brokers
+from ktui.adapters.cluster.cluster_mode import ClusterModeTracker
+from ktui.adapters.cluster.disk_sizes import SizeStore
+from ktui.adapters.cluster.dual_write import without_lost_controller
+from ktui.adapters.cluster.elections import CandidatesByTopic
+from ktui.adapters.cluster.events import (
     AclsChanged,
     BrokersChanged,
     ClusterEvent,
@@ -37,9 +37,9 @@ from ktui._adapters.cluster.events import (
     TopicsReplaced,
     VersionsInferred,
 )
-from ktui._adapters.cluster.min_isr import any_strict_min_isr
-from ktui._adapters.cluster.misreported_brokers import absent_brokers
-from ktui._adapters.cluster.model import (
+from ktui.adapters.cluster.min_isr import any_strict_min_isr
+from ktui.adapters.cluster.misreported_brokers import absent_brokers
+from ktui.adapters.cluster.model import (
     NO_BROKER,
     Broker,
     BrokerState,
@@ -48,17 +48,17 @@ from ktui._adapters.cluster.model import (
     Mode,
     is_same_snapshot,
 )
-from ktui._adapters.cluster.problem_times import PartitionProblemTracker
-from ktui._adapters.cluster.problems.node_states import without_down_controller
-from ktui._adapters.cluster.reassigning import AddingReplicas
-from ktui._adapters.cluster.reducer_observer import ReducerObserver
-from ktui._adapters.cluster.served_topics import ServedTopics
-from ktui._adapters.cluster.source_states import SourceStateStore
-from ktui._adapters.cluster.source_topics import TopicDiff
-from ktui._adapters.cluster.topics import TopicSettings
-from ktui._adapters.common.errors import FailureKind
-from ktui._adapters.common.ui_priority import ScreenPriority
-from ktui._frozen import mutable
+from ktui.adapters.cluster.problem_times import PartitionProblemTracker
+from ktui.adapters.cluster.problems.node_states import without_down_controller
+from ktui.adapters.cluster.reassigning import AddingReplicas
+from ktui.adapters.cluster.reducer_observer import ReducerObserver
+from ktui.adapters.cluster.served_topics import ServedTopics
+from ktui.adapters.cluster.source_states import SourceStateStore
+from ktui.adapters.cluster.source_topics import TopicDiff
+from ktui.adapters.cluster.topics import TopicSettings
+from ktui.adapters.common.errors import FailureKind
+from ktui.adapters.common.ui_priority import ScreenPriority
+from ktui.frozen import mutable
 
 CONTROLLER_SOURCE_PRIORITY: Final = ("quorum", "zookeeper", "metadata")
 ZOOKEEPER_CONTROLLER_SOURCE_PRIORITY: Final = ("zookeeper", "metadata", "quorum")

@@ -16,34 +16,34 @@ from functools import partial
 from math import inf
 from typing import Final, Protocol
 
-from ktui._adapters.cluster.events import ClusterEvent, SourceName, Stamp
-from ktui._adapters.cluster.model import ClusterSnapshot
-from ktui._adapters.common import daemon_thread
-from ktui._adapters.common.gc_tuning import (
+from ktui.adapters.cluster.events import ClusterEvent, SourceName, Stamp
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.common import daemon_thread
+from ktui.adapters.common.gc_tuning import (
     CONSOLE_MIN_OBJECTS_TO_FREEZE,
     freeze_allocations,
     freeze_loaded_objects,
 )
-from ktui._adapters.common.ui_priority import ScreenPriority
-from ktui._adapters.connectors.model import CONNECT_NOT_CONFIGURED, ConnectorsSnapshot
-from ktui._adapters.groups.snapshot import EMPTY_GROUPS, GroupsSnapshot
-from ktui._adapters.groups.waiting import WaitingGroups
-from ktui._adapters.latency.model import NOT_MEASURED, LatencySnapshot
-from ktui._adapters.live.problem_detector import ProblemDetector
-from ktui._adapters.live.reducer import TimelineReducer
-from ktui._adapters.live.snapshot_publisher import BATCH_S as BATCH_S
-from ktui._adapters.live.snapshot_publisher import COALESCE_S, HOLD_CHECK_INTERVAL_S, SnapshotPublisher
-from ktui._adapters.mirror.incoming import NO_FLOWS, IncomingFlows
-from ktui._adapters.mirror.standby import StandbyMarker
-from ktui._adapters.problems.limits import ProblemLimits
-from ktui._adapters.problems.tracker import NOT_CHECKED, ProblemsSnapshot
-from ktui._adapters.rates.snapshot import EMPTY_RATES, RatesSnapshot
-from ktui._adapters.timeline.event_group import EMPTY_TIMELINE, TimelineSnapshot
-from ktui._adapters.timeline.timeline import Timeline
-from ktui._adapters.transactions.model import NOT_SCANNED, TransactionsSnapshot
-from ktui._frozen import frozen
+from ktui.adapters.common.ui_priority import ScreenPriority
+from ktui.adapters.connectors.model import CONNECT_NOT_CONFIGURED, ConnectorsSnapshot
+from ktui.adapters.groups.snapshot import EMPTY_GROUPS, GroupsSnapshot
+from ktui.adapters.groups.waiting import WaitingGroups
+from ktui.adapters.latency.model import NOT_MEASURED, LatencySnapshot
+from ktui.adapters.live.problem_detector import ProblemDetector
+from ktui.adapters.live.reducer import TimelineReducer
+from ktui.adapters.live.snapshot_publisher import BATCH_S as BATCH_S
+from ktui.adapters.live.snapshot_publisher import COALESCE_S, HOLD_CHECK_INTERVAL_S, SnapshotPublisher
+from ktui.adapters.mirror.incoming import NO_FLOWS, IncomingFlows
+from ktui.adapters.mirror.standby import StandbyMarker
+from ktui.adapters.problems.limits import ProblemLimits
+from ktui.adapters.problems.tracker import NOT_CHECKED, ProblemsSnapshot
+from ktui.adapters.rates.snapshot import EMPTY_RATES, RatesSnapshot
+from ktui.adapters.timeline.event_group import EMPTY_TIMELINE, TimelineSnapshot
+from ktui.adapters.timeline.timeline import Timeline
+from ktui.adapters.transactions.model import NOT_SCANNED, TransactionsSnapshot
+from ktui.frozen import frozen
 
-log = logging.getLogger("ktui.adapters.live.state_publisher")
+log = logging.getLogger(__name__)
 
 RESYNC_DELAY_S: Final = 2.0
 """The delay after an internal error before the full state is requested again. Each further failure doubles it."""

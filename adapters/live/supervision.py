@@ -9,12 +9,12 @@ import time
 from collections.abc import Awaitable, Callable
 from typing import Final
 
-from ktui._adapters.client.connections.gate.activity import automatic
-from ktui._adapters.cluster.events import SourceName, SourceState, Stamp
-from ktui._adapters.cluster.source import ClusterSource, EventSink
-from ktui._adapters.common.errors import AdapterError
+from ktui.adapters.client.connections.gate.activity import automatic
+from ktui.adapters.cluster.events import SourceName, SourceState, Stamp
+from ktui.adapters.cluster.source import ClusterSource, EventSink
+from ktui.adapters.common.errors import AdapterError
 
-log = logging.getLogger("ktui.adapters.live.supervision")
+log = logging.getLogger(__name__)
 
 RESTART_DELAY_S: Final = 1.0
 MAX_RESTART_DELAY_S: Final = 15.0

@@ -9,13 +9,13 @@ from collections.abc import Mapping
 from contextlib import suppress
 from typing import Final
 
-from ktui._adapters.client.connections.lane import Lane
-from ktui._adapters.client.connections.timeouts import network_timeout
-from ktui._adapters.client.requests.describe_quorum import describe_quorum
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.errors import AdapterError
-from ktui._adapters.polling.configured_controllers import fetch_configured_controllers, parse_voters
-from ktui._adapters.polling.poller import PollState
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.connections.timeouts import network_timeout
+from ktui.adapters.client.requests.describe_quorum import describe_quorum
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.polling.configured_controllers import fetch_configured_controllers, parse_voters
+from ktui.adapters.polling.poller import PollState
 
 __all__ = ["DISCOVERY_INTERVAL_S", "ControllerDirectory", "parse_voters"]
 DISCOVERY_INTERVAL_S: Final = 10.0

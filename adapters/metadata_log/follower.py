@@ -8,31 +8,31 @@ from collections import deque
 from collections.abc import Awaitable, Callable, Sequence
 from typing import Final
 
-from ktui._adapters.client.connections.link import Link
-from ktui._adapters.client.requests.metadata_log import (
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.requests.metadata_log import (
     FetchedLog,
     SnapshotId,
     SnapshotSlice,
     fetch_log,
     fetch_snapshot,
 )
-from ktui._adapters.cluster.events import ClusterEvent, ControllerChanged, Gap, SourceName, Stamp
-from ktui._adapters.cluster.model import Controller
-from ktui._adapters.cluster.source import EventSink
-from ktui._adapters.common.errors import ProtocolError
-from ktui._adapters.common.gc_tuning import (
+from ktui.adapters.cluster.events import ClusterEvent, ControllerChanged, Gap, SourceName, Stamp
+from ktui.adapters.cluster.model import Controller
+from ktui.adapters.cluster.source import EventSink
+from ktui.adapters.common.errors import ProtocolError
+from ktui.adapters.common.gc_tuning import (
     CONSOLE_MIN_OBJECTS_TO_FREEZE,
     MIN_OBJECTS_TO_FREEZE,
     freeze_allocations,
 )
-from ktui._adapters.common.steps import run_steps
-from ktui._adapters.metadata_log.decoding.batches import CorruptLogBatchError, LogBatch
-from ktui._adapters.metadata_log.decoding.reader import SnapshotReader, iter_log_batches
-from ktui._adapters.metadata_log.image import MetadataImage
-from ktui._adapters.metadata_log.lag import is_recent
-from ktui._adapters.metadata_log.leader_client import QuorumLeaderClient
-from ktui._adapters.polling.log_coverage import LogState
-from ktui._adapters.polling.poller import PollState
+from ktui.adapters.common.steps import run_steps
+from ktui.adapters.metadata_log.decoding.batches import CorruptLogBatchError, LogBatch
+from ktui.adapters.metadata_log.decoding.reader import SnapshotReader, iter_log_batches
+from ktui.adapters.metadata_log.image import MetadataImage
+from ktui.adapters.metadata_log.lag import is_recent
+from ktui.adapters.metadata_log.leader_client import QuorumLeaderClient
+from ktui.adapters.polling.log_coverage import LogState
+from ktui.adapters.polling.poller import PollState
 
 _REPLACED: Final = "the controllers' metadata log has been replaced"
 FETCH_WAIT_S: Final = 1.0

@@ -12,8 +12,8 @@ from __future__ import annotations
 
 from typing import Final
 
-from ktui._adapters.client.requests.api_versions import METADATA_VERSION
-from ktui._adapters.cluster.events import (
+from ktui.adapters.client.requests.api_versions import METADATA_VERSION
+from ktui.adapters.cluster.events import (
     AclsChanged,
     BrokersChanged,
     ClusterEvent,
@@ -26,21 +26,21 @@ from ktui._adapters.cluster.events import (
     Stamp,
     TopicsReplaced,
 )
-from ktui._adapters.cluster.model import Controller
-from ktui._adapters.cluster.topics import UNKNOWN_SETTINGS, TopicSettings
-from ktui._adapters.common.steps import Steps, StepTimer, run_steps_sync
-from ktui._adapters.metadata_log.decoding.batch_decoder import decode_metadata_batch
-from ktui._adapters.metadata_log.decoding.batches import LogBatch
-from ktui._adapters.metadata_log.decoding.records import (
+from ktui.adapters.cluster.model import Controller
+from ktui.adapters.cluster.topics import UNKNOWN_SETTINGS, TopicSettings
+from ktui.adapters.common.steps import Steps, StepTimer, run_steps_sync
+from ktui.adapters.metadata_log.decoding.batch_decoder import decode_metadata_batch
+from ktui.adapters.metadata_log.decoding.batches import LogBatch
+from ktui.adapters.metadata_log.decoding.records import (
     LeaderElected,
     MetadataChange,
     TransactionMark,
     UnreadableRecord,
 )
-from ktui._adapters.metadata_log.journal import BatchJournal, ConfigResource
-from ktui._adapters.metadata_log.state import MetadataState
-from ktui._adapters.metadata_log.topics_image import TopicsChange
-from ktui._adapters.polling.releases import metadata_version_text
+from ktui.adapters.metadata_log.journal import BatchJournal, ConfigResource
+from ktui.adapters.metadata_log.state import MetadataState
+from ktui.adapters.metadata_log.topics_image import TopicsChange
+from ktui.adapters.polling.releases import metadata_version_text
 
 _CLOCK_CHECK_INTERVAL: Final = 256
 """The number of changes applied between checks of the time slice."""

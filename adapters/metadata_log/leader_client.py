@@ -5,20 +5,20 @@ from __future__ import annotations
 from collections.abc import Awaitable, Callable
 from typing import Final, TypeVar
 
-from ktui._adapters.client.connections.lane import Lane
-from ktui._adapters.client.connections.link import Link
-from ktui._adapters.client.connections.pool import BrokerPool
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.client.requests.metadata_log import Leader, LeaderMovedError, NotAControllerError
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.errors import (
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.requests.metadata_log import Leader, LeaderMovedError, NotAControllerError
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import (
     AdapterError,
     AllAddressesFailedError,
     ConnectError,
     NoResponseError,
     RequestError,
 )
-from ktui._adapters.metadata_log.controllers import ControllerDirectory
+from ktui.adapters.metadata_log.controllers import ControllerDirectory
 
 T = TypeVar("T")
 

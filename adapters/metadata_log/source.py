@@ -10,23 +10,23 @@ from collections.abc import Collection, Sequence
 from contextlib import suppress
 from typing import Final
 
-from ktui._adapters.client.connections.timeouts import network_timeout, sliding_timeout
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.cluster.events import ClusterEvent, SourceName, SourceState, Stamp, TopicsReplaced
-from ktui._adapters.cluster.model import Mode
-from ktui._adapters.cluster.source import EventSink
-from ktui._adapters.common.concurrency import in_background
-from ktui._adapters.common.errors import AdapterError, AuthorizationError, NotSupportedError, RequestError
-from ktui._adapters.common.gc_tuning import freeze_loaded_objects
-from ktui._adapters.metadata_log.controllers import ControllerDirectory
-from ktui._adapters.metadata_log.follower import LogFollower
-from ktui._adapters.metadata_log.lag import MAX_LAG_S
-from ktui._adapters.metadata_log.leader_client import QuorumLeaderClient
-from ktui._adapters.metadata_log.state import MetadataState
-from ktui._adapters.polling.log_coverage import LogState
-from ktui._adapters.polling.poller import PollState
+from ktui.adapters.client.connections.timeouts import network_timeout, sliding_timeout
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.cluster.events import ClusterEvent, SourceName, SourceState, Stamp, TopicsReplaced
+from ktui.adapters.cluster.model import Mode
+from ktui.adapters.cluster.source import EventSink
+from ktui.adapters.common.concurrency import in_background
+from ktui.adapters.common.errors import AdapterError, AuthorizationError, NotSupportedError, RequestError
+from ktui.adapters.common.gc_tuning import freeze_loaded_objects
+from ktui.adapters.metadata_log.controllers import ControllerDirectory
+from ktui.adapters.metadata_log.follower import LogFollower
+from ktui.adapters.metadata_log.lag import MAX_LAG_S
+from ktui.adapters.metadata_log.leader_client import QuorumLeaderClient
+from ktui.adapters.metadata_log.state import MetadataState
+from ktui.adapters.polling.log_coverage import LogState
+from ktui.adapters.polling.poller import PollState
 
-log = logging.getLogger("ktui.adapters.metadata_log.source")
+log = logging.getLogger(__name__)
 
 WHAT: Final = "metadata log"
 WHERE: Final = "controllers"

@@ -10,16 +10,16 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Final, assert_never
 
-from ktui._adapters.client.protocol.topic_settings import (
+from ktui.adapters.client.protocol.topic_settings import (
     BROKER_NAMES,
     TOPIC_NAMES,
     broker_settings,
     topic_settings,
 )
-from ktui._adapters.cluster.model import Broker, BrokerState, Mode
-from ktui._adapters.cluster.topics import UNKNOWN_SETTINGS, TopicSettings
-from ktui._adapters.metadata_log.decoding.batch_decoder import UNKNOWN_RECORD_TYPE
-from ktui._adapters.metadata_log.decoding.records import (
+from ktui.adapters.cluster.model import Broker, BrokerState, Mode
+from ktui.adapters.cluster.topics import UNKNOWN_SETTINGS, TopicSettings
+from ktui.adapters.metadata_log.decoding.batch_decoder import UNKNOWN_RECORD_TYPE
+from ktui.adapters.metadata_log.decoding.records import (
     AclAdded,
     AclRemoved,
     BrokerRegistered,
@@ -43,8 +43,8 @@ from ktui._adapters.metadata_log.decoding.records import (
     TransactionMark,
     UnreadableRecord,
 )
-from ktui._adapters.metadata_log.journal import BatchJournal, ConfigResource
-from ktui._adapters.metadata_log.topics_image import TopicsImage
+from ktui.adapters.metadata_log.journal import BatchJournal, ConfigResource
+from ktui.adapters.metadata_log.topics_image import TopicsImage
 
 PROTOCOLS: Final = ("PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL")
 """The security protocols, indexed by their `SecurityProtocol` code in kafka-clients."""

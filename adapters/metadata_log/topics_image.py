@@ -9,8 +9,8 @@ from dataclasses import dataclass, field
 from itertools import accumulate
 from typing import Final, NamedTuple, TypeAlias
 
-from ktui._adapters.cluster.events import TopicState
-from ktui._adapters.cluster.partitions import (
+from ktui.adapters.cluster.events import TopicState
+from ktui.adapters.cluster.partitions import (
     NOT_LOADED,
     ROW_BYTES,
     Column,
@@ -19,10 +19,10 @@ from ktui._adapters.cluster.partitions import (
     count_partitions,
     differing_rows,
 )
-from ktui._adapters.cluster.replica_sets import EMPTY_REPLICA_SET, UNREPORTED_REPLICA_SET, lookup_replicas
-from ktui._adapters.cluster.topic_names import INTERNAL_TOPICS
-from ktui._adapters.common.steps import Steps, StepTimer
-from ktui._adapters.metadata_log.decoding.records import (
+from ktui.adapters.cluster.replica_sets import EMPTY_REPLICA_SET, UNREPORTED_REPLICA_SET, lookup_replicas
+from ktui.adapters.cluster.topic_names import INTERNAL_TOPICS
+from ktui.adapters.common.steps import Steps, StepTimer
+from ktui.adapters.metadata_log.decoding.records import (
     ISR_UNCHANGED,
     LEADER_UNCHANGED,
     PartitionChanged,

@@ -9,19 +9,19 @@ from collections.abc import Callable, Mapping, Sequence
 from functools import partial
 from typing import Final
 
-from ktui._adapters.cluster.topics import TopicMap
-from ktui._adapters.common import daemon_thread
-from ktui._adapters.groups.log_offsets import LeaderRanges, merge_ranges
-from ktui._adapters.groups.model import GroupListing
-from ktui._adapters.groups.poller import GROUPS_INTERVAL_S
-from ktui._adapters.groups.schedule import next_cycle_at
-from ktui._adapters.groups.snapshot import GroupInterest, GroupsSnapshot
-from ktui._adapters.live.connect import LiveCluster
-from ktui._adapters.live.state_publisher import ClusterState
-from ktui._adapters.metrics.groups import write_groups
-from ktui._adapters.metrics.mirrors import write_flows
-from ktui._adapters.metrics.offset_poller import STALE_GRACE_S, OffsetRangePoller
-from ktui._adapters.metrics.text import (
+from ktui.adapters.cluster.topics import TopicMap
+from ktui.adapters.common import daemon_thread
+from ktui.adapters.groups.log_offsets import LeaderRanges, merge_ranges
+from ktui.adapters.groups.model import GroupListing
+from ktui.adapters.groups.poller import GROUPS_INTERVAL_S
+from ktui.adapters.groups.schedule import next_cycle_at
+from ktui.adapters.groups.snapshot import GroupInterest, GroupsSnapshot
+from ktui.adapters.live.connect import LiveCluster
+from ktui.adapters.live.state_publisher import ClusterState
+from ktui.adapters.metrics.groups import write_groups
+from ktui.adapters.metrics.mirrors import write_flows
+from ktui.adapters.metrics.offset_poller import STALE_GRACE_S, OffsetRangePoller
+from ktui.adapters.metrics.text import (
     CompressedPage,
     MetricFamily,
     MetricsPage,
@@ -29,7 +29,7 @@ from ktui._adapters.metrics.text import (
     compress_page,
     remove_samples,
 )
-from ktui._adapters.metrics.topics import write_brokers, write_topics
+from ktui.adapters.metrics.topics import write_brokers, write_topics
 
 MAX_EXPORTED_PARTITIONS: Final = 10_000
 """The partition count, of all topics or of all groups, above which their metrics are aggregated per topic."""

@@ -8,11 +8,11 @@ from itertools import groupby
 from operator import attrgetter
 from typing import Final
 
-from ktui._adapters.client.types import TopicPartition
-from ktui._adapters.cluster.topics import TopicMap
-from ktui._adapters.groups.model import GroupDetail, GroupPartition, GroupType, Member
-from ktui._adapters.groups.snapshot import GroupsSnapshot
-from ktui._adapters.metrics.text import MetricFamily, PageWriter, SampleSubject, format_labels
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.cluster.topics import TopicMap
+from ktui.adapters.groups.model import GroupDetail, GroupPartition, GroupType, Member
+from ktui.adapters.groups.snapshot import GroupsSnapshot
+from ktui.adapters.metrics.text import MetricFamily, PageWriter, SampleSubject, format_labels
 
 MEMBERS: Final = MetricFamily("kafka_consumergroup_members", "Number of members in the consumer group.")
 OFFSET: Final = MetricFamily(

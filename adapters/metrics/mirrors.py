@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from typing import Final
 
-from ktui._adapters.metrics.text import MetricFamily, PageWriter, SampleSubject, format_labels
-from ktui._adapters.mirror.incoming import IncomingFlows
+from ktui.adapters.metrics.text import MetricFamily, PageWriter, SampleSubject, format_labels
+from ktui.adapters.mirror.incoming import IncomingFlows
 
 RUNNING: Final = MetricFamily("ktui_mirror_running", "1 if heartbeats arrive from the source, 0 if not.")
 HEARTBEAT_AGE: Final = MetricFamily(

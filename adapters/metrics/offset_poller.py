@@ -10,14 +10,14 @@ import time
 from collections.abc import Callable, Mapping
 from typing import Final, NamedTuple
 
-from ktui._adapters.client.connections.gate.gate import gate_of
-from ktui._adapters.cluster.partitions import partitions_by_leader
-from ktui._adapters.cluster.topics import TopicMap
-from ktui._adapters.common.errors import AdapterError
-from ktui._adapters.common.steps import Steps, StepTimer, run_steps
-from ktui._adapters.groups.log_offsets import LeaderRanges, Parts, fetch_ranges
-from ktui._adapters.groups.schedule import next_cycle_at
-from ktui._adapters.rates.sampling.offsets_channel import OffsetsLinks
+from ktui.adapters.client.connections.gate.gate import gate_of
+from ktui.adapters.cluster.partitions import partitions_by_leader
+from ktui.adapters.cluster.topics import TopicMap
+from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.common.steps import Steps, StepTimer, run_steps
+from ktui.adapters.groups.log_offsets import LeaderRanges, Parts, fetch_ranges
+from ktui.adapters.groups.schedule import next_cycle_at
+from ktui.adapters.rates.sampling.offsets_channel import OffsetsLinks
 
 PERIOD_S: Final = 5.0
 PARTITIONS_PER_S: Final = 5_000

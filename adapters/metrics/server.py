@@ -13,12 +13,12 @@ from http.server import BaseHTTPRequestHandler
 from typing import Any, Final
 from urllib.parse import quote, unquote
 
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.metrics.gzip_pieces import CompressedPiece, compress_piece, join_as_gzip
-from ktui._adapters.metrics.text import CONTENT_TYPE, CompressedPage, response_pieces
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.metrics.gzip_pieces import CompressedPiece, compress_piece, join_as_gzip
+from ktui.adapters.metrics.text import CONTENT_TYPE, CompressedPage, response_pieces
 
-log = logging.getLogger("ktui.adapters.metrics.server")
+log = logging.getLogger(__name__)
 
 PATH: Final = "/metrics"
 CLIENT_TIMEOUT_S: Final = 20.0

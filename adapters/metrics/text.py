@@ -8,8 +8,8 @@ from functools import cache
 from itertools import chain, compress, repeat
 from typing import Final, NamedTuple
 
-from ktui._adapters.metrics.gzip_pieces import CompressedPiece, compress_piece
-from ktui._frozen import frozen
+from ktui.adapters.metrics.gzip_pieces import CompressedPiece, compress_piece
+from ktui.frozen import frozen
 
 CONTENT_TYPE: Final = "text/plain; version=0.0.4; charset=utf-8"
 _LINE_BREAK: Final = compress_piece(b"\n")

@@ -4,15 +4,15 @@ from __future__ import annotations
 
 from typing import Final
 
-from ktui._adapters.cluster.health import effective_min_isr
-from ktui._adapters.cluster.model import BrokerState, ClusterSnapshot
-from ktui._adapters.cluster.partition_states import State, partition_totals, under_replicated_flags
-from ktui._adapters.cluster.partitions import Column, column
-from ktui._adapters.cluster.replica_sets import lookup_replicas
-from ktui._adapters.cluster.topics import Topic
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.groups.log_offsets import LeaderRanges
-from ktui._adapters.metrics.text import MetricFamily, PageWriter, SampleSubject, format_labels
+from ktui.adapters.cluster.health import effective_min_isr
+from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
+from ktui.adapters.cluster.partition_states import State, partition_totals, under_replicated_flags
+from ktui.adapters.cluster.partitions import Column, column
+from ktui.adapters.cluster.replica_sets import lookup_replicas
+from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.groups.log_offsets import LeaderRanges
+from ktui.adapters.metrics.text import MetricFamily, PageWriter, SampleSubject, format_labels
 
 BROKERS: Final = MetricFamily("kafka_brokers", "Number of brokers that Kafka lists as active.")
 BROKER: Final = MetricFamily("kafka_broker_info", "1 for each broker that is up.")

@@ -8,21 +8,21 @@ from contextlib import suppress
 from math import inf
 from typing import Final
 
-from ktui._adapters.client.client import KafkaClient
-from ktui._adapters.cluster.mirror_topics import worker_group_alias
-from ktui._adapters.common.concurrency import gather_pair
-from ktui._adapters.common.errors import AdapterError
-from ktui._adapters.mirror.evidence import EvidenceReader
-from ktui._adapters.mirror.groups import ClusterGroups, read_cluster_groups
-from ktui._adapters.mirror.heartbeats import follow_heartbeats
-from ktui._adapters.mirror.incoming import CLOCK_TOLERANCE_S, STOPPED_AFTER_S, FlowHeartbeat
-from ktui._adapters.mirror.model import Flow, MirrorReport
-from ktui._adapters.mirror.pairing import PairedFlow, flows_between, flows_into
-from ktui._adapters.mirror.reach import read_shortfalls
-from ktui._adapters.mirror.readiness import FailoverForecast
-from ktui._adapters.mirror.topics import read_progress
-from ktui._adapters.topic_diff.side import Side
-from ktui._adapters.topic_diff.unchecked import Unchecked
+from ktui.adapters.client.client import KafkaClient
+from ktui.adapters.cluster.mirror_topics import worker_group_alias
+from ktui.adapters.common.concurrency import gather_pair
+from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.mirror.evidence import EvidenceReader
+from ktui.adapters.mirror.groups import ClusterGroups, read_cluster_groups
+from ktui.adapters.mirror.heartbeats import follow_heartbeats
+from ktui.adapters.mirror.incoming import CLOCK_TOLERANCE_S, STOPPED_AFTER_S, FlowHeartbeat
+from ktui.adapters.mirror.model import Flow, MirrorReport
+from ktui.adapters.mirror.pairing import PairedFlow, flows_between, flows_into
+from ktui.adapters.mirror.reach import read_shortfalls
+from ktui.adapters.mirror.readiness import FailoverForecast
+from ktui.adapters.mirror.topics import read_progress
+from ktui.adapters.topic_diff.side import Side
+from ktui.adapters.topic_diff.unchecked import Unchecked
 
 _STOPPED_WITHOUT_WORKERS_AFTER_S: Final = 5.0
 _SECOND_READ_AFTER_S: Final = 2.0

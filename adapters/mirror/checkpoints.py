@@ -8,22 +8,22 @@ from collections.abc import Collection, Iterable, Mapping
 from math import inf
 from typing import Final
 
-from ktui._adapters.client.client import KafkaClient
-from ktui._adapters.client.types import TopicPartition
-from ktui._adapters.cluster.mirror_topics import (
+from ktui.adapters.client.client import KafkaClient
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.cluster.mirror_topics import (
     MirrorLog,
     MirrorTopic,
     aliases_of,
     flow_topics,
     worker_group_alias,
 )
-from ktui._adapters.cluster.topics import TopicMap
-from ktui._adapters.common.errors import AdapterError
-from ktui._adapters.groups.health import has_members
-from ktui._adapters.groups.model import GroupDetail
-from ktui._adapters.mirror.logs import CompactedLog, read_compacted
-from ktui._adapters.mirror.standby import Checkpointed, CheckpointedGroups, GroupActivity, as_standby
-from ktui._adapters.records.decoding.mirror_records import Checkpoint, decode_checkpoint
+from ktui.adapters.cluster.topics import TopicMap
+from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.groups.health import has_members
+from ktui.adapters.groups.model import GroupDetail
+from ktui.adapters.mirror.logs import CompactedLog, read_compacted
+from ktui.adapters.mirror.standby import Checkpointed, CheckpointedGroups, GroupActivity, as_standby
+from ktui.adapters.records.decoding.mirror_records import Checkpoint, decode_checkpoint
 
 _SAMPLED_RECORDS: Final = 5_000
 

@@ -7,36 +7,36 @@ from collections.abc import Awaitable, Mapping
 from dataclasses import dataclass, field
 from typing import Final, NamedTuple, TypeAlias
 
-from ktui._adapters.client.types import TopicPartition
-from ktui._adapters.cluster.mirror_topics import (
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.cluster.mirror_topics import (
     HEARTBEATS_TOPIC,
     MirrorLog,
     MirrorTopic,
     flow_topics,
     parse_mirror_topic,
 )
-from ktui._adapters.cluster.topics import Topic
-from ktui._adapters.common.concurrency import gather_all
-from ktui._adapters.common.errors import AdapterError, FailureKind
-from ktui._adapters.mirror.followers import (
+from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.common.concurrency import gather_all
+from ktui.adapters.common.errors import AdapterError, FailureKind
+from ktui.adapters.mirror.followers import (
     LatestRecords,
     LogFollower,
     SyncedPartition,
     SyncHistory,
     read_failures,
 )
-from ktui._adapters.mirror.heartbeats import follow_heartbeats, newest_heartbeat, read_heartbeats
-from ktui._adapters.mirror.incoming import FlowHeartbeat
-from ktui._adapters.mirror.logs import read_compacted
-from ktui._adapters.records.decoding.mirror_records import (
+from ktui.adapters.mirror.heartbeats import follow_heartbeats, newest_heartbeat, read_heartbeats
+from ktui.adapters.mirror.incoming import FlowHeartbeat
+from ktui.adapters.mirror.logs import read_compacted
+from ktui.adapters.records.decoding.mirror_records import (
     SOURCE_CONNECTOR,
     Checkpoint,
     FailedTask,
     decode_checkpoint,
     decode_position,
 )
-from ktui._adapters.topic_diff.side import Side
-from ktui._adapters.topic_diff.unchecked import Unchecked
+from ktui.adapters.topic_diff.side import Side
+from ktui.adapters.topic_diff.unchecked import Unchecked
 
 Syncs: TypeAlias = Mapping[TopicPartition, SyncedPartition]
 _SAMPLED_RECORDS: Final = 4

@@ -6,16 +6,16 @@ import struct
 from collections.abc import Callable, Iterator, Sequence
 from typing import Final, Generic, NamedTuple, Protocol, TypeVar
 
-from ktui._adapters.client.batches.compiled_reader import RawRecord
-from ktui._adapters.client.client import KafkaClient
-from ktui._adapters.client.reader import PartitionReader
-from ktui._adapters.client.types import TopicPartition
-from ktui._adapters.cluster.topics import Topic
-from ktui._adapters.common.concurrency import gather_all
-from ktui._adapters.common.errors import AdapterError
-from ktui._adapters.mirror.offset_map import OffsetMap
-from ktui._adapters.records.decoding.mirror_records import FailedTask, OffsetSync, decode_failure, decode_sync
-from ktui._adapters.records.reading.record_stream import RecordStream
+from ktui.adapters.client.batches.compiled_reader import RawRecord
+from ktui.adapters.client.client import KafkaClient
+from ktui.adapters.client.reader import PartitionReader
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.common.concurrency import gather_all
+from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.mirror.offset_map import OffsetMap
+from ktui.adapters.records.decoding.mirror_records import FailedTask, OffsetSync, decode_failure, decode_sync
+from ktui.adapters.records.reading.record_stream import RecordStream
 
 _FETCH_BYTES: Final = 1 << 20
 _SYNC_VALUE: Final = struct.Struct(">qq")

@@ -7,16 +7,16 @@ from collections.abc import Mapping, Sequence
 from functools import partial
 from typing import Final, NamedTuple
 
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.types import TopicPartition
-from ktui._adapters.common.concurrency import gather_all, gather_pair
-from ktui._adapters.common.errors import AdapterError, FailureKind
-from ktui._adapters.groups.listing import GroupLister
-from ktui._adapters.groups.model import EMPTY_STATES, GroupListing, GroupType
-from ktui._adapters.groups.reading import read_groups
-from ktui._adapters.groups.visibility import why_groups_may_be_hidden
-from ktui._adapters.topic_diff.side import Side
-from ktui._adapters.topic_diff.unchecked import Unchecked
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.common.concurrency import gather_all, gather_pair
+from ktui.adapters.common.errors import AdapterError, FailureKind
+from ktui.adapters.groups.listing import GroupLister
+from ktui.adapters.groups.model import EMPTY_STATES, GroupListing, GroupType
+from ktui.adapters.groups.reading import read_groups
+from ktui.adapters.groups.visibility import why_groups_may_be_hidden
+from ktui.adapters.topic_diff.side import Side
+from ktui.adapters.topic_diff.unchecked import Unchecked
 
 _WORKER_PROTOCOL: Final = "connect"
 

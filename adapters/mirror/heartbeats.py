@@ -6,11 +6,11 @@ import time
 from collections.abc import Iterable
 from typing import Final
 
-from ktui._adapters.client.client import KafkaClient
-from ktui._adapters.cluster.mirror_topics import MirrorLog, MirrorTopic
-from ktui._adapters.mirror.incoming import FlowHeartbeat
-from ktui._adapters.mirror.logs import read_compacted
-from ktui._adapters.records.decoding.mirror_records import Heartbeat, decode_heartbeat
+from ktui.adapters.client.client import KafkaClient
+from ktui.adapters.cluster.mirror_topics import MirrorLog, MirrorTopic
+from ktui.adapters.mirror.incoming import FlowHeartbeat
+from ktui.adapters.mirror.logs import read_compacted
+from ktui.adapters.records.decoding.mirror_records import Heartbeat, decode_heartbeat
 
 _RECORDS: Final = 50
 

@@ -6,14 +6,14 @@ from collections.abc import Iterator, Mapping
 from dataclasses import field, replace
 from typing import TYPE_CHECKING, Final
 
-from ktui._adapters.cluster.mirror_topics import DEFAULT_SEPARATOR, MirrorLog
-from ktui._adapters.mirror.standby import CheckpointedGroups
-from ktui._adapters.problems.limits import ProblemLimits
-from ktui._adapters.problems.model import Problem, ProblemKind, ProblemSubject, Severity, SuggestedAction
-from ktui._frozen import frozen
+from ktui.adapters.cluster.mirror_topics import DEFAULT_SEPARATOR, MirrorLog
+from ktui.adapters.mirror.standby import CheckpointedGroups
+from ktui.adapters.problems.limits import ProblemLimits
+from ktui.adapters.problems.model import Problem, ProblemKind, ProblemSubject, Severity, SuggestedAction
+from ktui.frozen import frozen
 
 if TYPE_CHECKING:
-    from ktui._adapters.records.decoding.mirror_records import FailedTask
+    from ktui.adapters.records.decoding.mirror_records import FailedTask
 
 MIRROR_FLOWS: Final = "mirror flows"
 """The name of the gap in `not_known` while a flow's heartbeats cannot be judged."""

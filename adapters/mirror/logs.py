@@ -5,13 +5,13 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator
 from typing import Final, Generic, NamedTuple, TypeVar
 
-from ktui._adapters.client.client import KafkaClient
-from ktui._adapters.client.reader import PartitionReader
-from ktui._adapters.common.concurrency import gather_all
-from ktui._adapters.common.errors import AdapterError
-from ktui._adapters.records.reading.record_stream import RecordStream
-from ktui._adapters.records.record import Record
-from ktui._frozen import frozen
+from ktui.adapters.client.client import KafkaClient
+from ktui.adapters.client.reader import PartitionReader
+from ktui.adapters.common.concurrency import gather_all
+from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.records.reading.record_stream import RecordStream
+from ktui.adapters.records.record import Record
+from ktui.frozen import frozen
 
 T = TypeVar("T")
 _BYTES_PER_RECORD: Final = 100

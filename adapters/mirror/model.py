@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from enum import StrEnum
 
-from ktui._adapters.records.decoding.mirror_records import FailedTask
-from ktui._adapters.topic_diff.compare import Difference
-from ktui._frozen import frozen
+from ktui.adapters.records.decoding.mirror_records import FailedTask
+from ktui.adapters.topic_diff.compare import Difference
+from ktui.frozen import frozen
 
 
 @frozen

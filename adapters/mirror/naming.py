@@ -5,15 +5,15 @@ from __future__ import annotations
 from collections.abc import Collection, Mapping
 from typing import NamedTuple
 
-from ktui._adapters.cluster.mirror_topics import (
+from ktui.adapters.cluster.mirror_topics import (
     DEFAULT_SEPARATOR,
     HEARTBEATS_TOPIC,
     is_flow_topic,
     remote_topic,
     separators_after,
 )
-from ktui._adapters.cluster.topics import TopicMap
-from ktui._adapters.mirror.evidence import IncomingFlow, Syncs
+from ktui.adapters.cluster.topics import TopicMap
+from ktui.adapters.mirror.evidence import IncomingFlow, Syncs
 
 
 class Naming(NamedTuple):

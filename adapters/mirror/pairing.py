@@ -9,21 +9,21 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Final, NamedTuple
 
-from ktui._adapters.client.types import OffsetSpec
-from ktui._adapters.cluster.mirror_topics import (
+from ktui.adapters.client.types import OffsetSpec
+from ktui.adapters.cluster.mirror_topics import (
     HEARTBEATS_TOPIC,
     MirrorLog,
     parse_mirror_topic,
     remote_topic,
 )
-from ktui._adapters.common.concurrency import gather_all, gather_pair
-from ktui._adapters.groups.model import PartitionOffset
-from ktui._adapters.mirror.evidence import ClusterEvidence, IncomingFlow, Syncs
-from ktui._adapters.mirror.naming import Naming, find_naming
-from ktui._adapters.mirror.samples import Sampler, restamped_topics
-from ktui._adapters.topic_diff.side import Side
-from ktui._adapters.topic_diff.unchecked import Unchecked
-from ktui._frozen import frozen
+from ktui.adapters.common.concurrency import gather_all, gather_pair
+from ktui.adapters.groups.model import PartitionOffset
+from ktui.adapters.mirror.evidence import ClusterEvidence, IncomingFlow, Syncs
+from ktui.adapters.mirror.naming import Naming, find_naming
+from ktui.adapters.mirror.samples import Sampler, restamped_topics
+from ktui.adapters.topic_diff.side import Side
+from ktui.adapters.topic_diff.unchecked import Unchecked
+from ktui.frozen import frozen
 
 _SAMPLED_SYNCS: Final = 8
 

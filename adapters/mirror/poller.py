@@ -9,20 +9,20 @@ from collections.abc import Callable, Collection
 from math import inf
 from typing import Final
 
-from ktui._adapters.client.client import KafkaClient
-from ktui._adapters.client.connections.gate.activity import Activity, Priority, automatic
-from ktui._adapters.cluster.mirror_topics import MirrorLog, MirrorTopic, flow_topics
-from ktui._adapters.cluster.model import ClusterSnapshot
-from ktui._adapters.cluster.topics import TopicMap
-from ktui._adapters.common.concurrency import gather_all
-from ktui._adapters.common.errors import AdapterError, FailureKind
-from ktui._adapters.groups.snapshot import GroupsSnapshot
-from ktui._adapters.mirror.checkpoints import read_checkpointed
-from ktui._adapters.mirror.followers import LatestRecords, LogFollower, read_failures
-from ktui._adapters.mirror.heartbeats import follow_heartbeats, newest_heartbeat
-from ktui._adapters.mirror.incoming import NO_FLOWS, FlowHeartbeat, IncomingFlows
-from ktui._adapters.mirror.standby import CheckpointedGroups, GroupActivity, as_standby, lacks_consumers
-from ktui._adapters.records.decoding.mirror_records import FailedTask
+from ktui.adapters.client.client import KafkaClient
+from ktui.adapters.client.connections.gate.activity import Activity, Priority, automatic
+from ktui.adapters.cluster.mirror_topics import MirrorLog, MirrorTopic, flow_topics
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.cluster.topics import TopicMap
+from ktui.adapters.common.concurrency import gather_all
+from ktui.adapters.common.errors import AdapterError, FailureKind
+from ktui.adapters.groups.snapshot import GroupsSnapshot
+from ktui.adapters.mirror.checkpoints import read_checkpointed
+from ktui.adapters.mirror.followers import LatestRecords, LogFollower, read_failures
+from ktui.adapters.mirror.heartbeats import follow_heartbeats, newest_heartbeat
+from ktui.adapters.mirror.incoming import NO_FLOWS, FlowHeartbeat, IncomingFlows
+from ktui.adapters.mirror.standby import CheckpointedGroups, GroupActivity, as_standby, lacks_consumers
+from ktui.adapters.records.decoding.mirror_records import FailedTask
 
 PERIOD_S: Final = 10.0
 _START_DELAY_S: Final = 2.0

@@ -8,9 +8,9 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable
 from typing import NamedTuple
 
-from ktui._adapters.client.types import OffsetRange
-from ktui._adapters.mirror.evidence import CopiedOffset
-from ktui._adapters.mirror.followers import SyncedPartition
+from ktui.adapters.client.types import OffsetRange
+from ktui.adapters.mirror.evidence import CopiedOffset
+from ktui.adapters.mirror.followers import SyncedPartition
 
 
 class PartitionState(NamedTuple):

@@ -6,12 +6,12 @@ from collections.abc import Iterator, Mapping
 from math import inf
 from typing import NamedTuple, TypeAlias
 
-from ktui._adapters.client.types import TopicPartition
-from ktui._adapters.groups.model import PartitionOffset
-from ktui._adapters.mirror.groups import ClusterGroups, GroupOffsets
-from ktui._adapters.mirror.progress import PartitionState
-from ktui._adapters.mirror.samples import Samples
-from ktui._adapters.mirror.topics import FlowProgress
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.groups.model import PartitionOffset
+from ktui.adapters.mirror.groups import ClusterGroups, GroupOffsets
+from ktui.adapters.mirror.progress import PartitionState
+from ktui.adapters.mirror.samples import Samples
+from ktui.adapters.mirror.topics import FlowProgress
 
 Shortfalls: TypeAlias = Mapping[tuple[str, TopicPartition], int | None]
 """The unconsumed offsets before the record at which a group resumes, or None if the records leave that in doubt."""

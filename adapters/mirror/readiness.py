@@ -9,16 +9,16 @@ from collections import defaultdict
 from collections.abc import Collection, Iterator, Mapping
 from typing import Final, NamedTuple
 
-from ktui._adapters.client.types import TopicPartition
-from ktui._adapters.cluster.mirror_topics import remote_topic
-from ktui._adapters.mirror.groups import ClusterGroups, GroupOffsets
-from ktui._adapters.mirror.model import Readiness, StandbyGroup
-from ktui._adapters.mirror.pairing import PairedFlow
-from ktui._adapters.mirror.progress import PartitionState
-from ktui._adapters.mirror.reach import Shortfalls
-from ktui._adapters.mirror.topics import FlowProgress
-from ktui._adapters.records.decoding.mirror_records import Checkpoint
-from ktui._adapters.topic_diff.compare import DifferenceKind
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.cluster.mirror_topics import remote_topic
+from ktui.adapters.mirror.groups import ClusterGroups, GroupOffsets
+from ktui.adapters.mirror.model import Readiness, StandbyGroup
+from ktui.adapters.mirror.pairing import PairedFlow
+from ktui.adapters.mirror.progress import PartitionState
+from ktui.adapters.mirror.reach import Shortfalls
+from ktui.adapters.mirror.topics import FlowProgress
+from ktui.adapters.records.decoding.mirror_records import Checkpoint
+from ktui.adapters.topic_diff.compare import DifferenceKind
 
 _IN_FLIGHT_S: Final = 90.0
 """The age up to which a running flow's lag is normal. By default, MirrorMaker stores its positions once a minute."""

@@ -9,10 +9,10 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-from ktui._adapters.client.types import TopicPartition
-from ktui._adapters.groups.model import PartitionOffset
-from ktui._adapters.mirror.progress import PartitionState
-from ktui._adapters.mirror.samples import Sampler
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.groups.model import PartitionOffset
+from ktui.adapters.mirror.progress import PartitionState
+from ktui.adapters.mirror.samples import Sampler
 
 
 async def find_refilled(

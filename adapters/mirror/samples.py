@@ -11,12 +11,12 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable, Mapping
 from typing import NamedTuple
 
-from ktui._adapters.common.concurrency import gather_pair
-from ktui._adapters.common.errors import AdapterError
-from ktui._adapters.groups.model import PartitionOffset
-from ktui._adapters.groups.unread import FirstRecords, read_first_records
-from ktui._adapters.topic_diff.side import Configs, Side
-from ktui._adapters.topic_diff.unchecked import Unchecked
+from ktui.adapters.common.concurrency import gather_pair
+from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.groups.model import PartitionOffset
+from ktui.adapters.groups.unread import FirstRecords, read_first_records
+from ktui.adapters.topic_diff.side import Configs, Side
+from ktui.adapters.topic_diff.unchecked import Unchecked
 
 
 class Samples(NamedTuple):

@@ -7,11 +7,11 @@ from dataclasses import replace
 from math import inf
 from typing import Final, NamedTuple, TypeAlias
 
-from ktui._adapters.client.types import TopicPartition
-from ktui._adapters.cluster.mirror_topics import DEFAULT_SEPARATOR, remote_topic
-from ktui._adapters.groups.health import has_members
-from ktui._adapters.groups.model import GroupDetail, LagStatus
-from ktui._adapters.groups.snapshot import EMPTY_GROUPS, GroupsSnapshot
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.cluster.mirror_topics import DEFAULT_SEPARATOR, remote_topic
+from ktui.adapters.groups.health import has_members
+from ktui.adapters.groups.model import GroupDetail, LagStatus
+from ktui.adapters.groups.snapshot import EMPTY_GROUPS, GroupsSnapshot
 
 _SYNC_DELAY_S: Final = 600.0
 """How long after a checkpoint MirrorMaker may commit it to the group. The default interval is one minute."""

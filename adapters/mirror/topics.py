@@ -8,22 +8,22 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
 from typing import Final, NamedTuple
 
-from ktui._adapters.client.leaders import LeaderMap
-from ktui._adapters.client.requests.topic_settings import settings_from_configs
-from ktui._adapters.client.types import OffsetRange, TopicPartition
-from ktui._adapters.common.concurrency import gather_pair
-from ktui._adapters.common.errors import AdapterError
-from ktui._adapters.groups.model import PartitionOffset
-from ktui._adapters.groups.unread import FirstRecords, read_first_records
-from ktui._adapters.mirror.model import MirroredTopic
-from ktui._adapters.mirror.pairing import PairedFlow
-from ktui._adapters.mirror.progress import PartitionState, count_lost
-from ktui._adapters.mirror.refills import find_refilled
-from ktui._adapters.mirror.samples import Sampler, restamped_topics
-from ktui._adapters.topic_diff.compare import Comparison, Difference, compare_topics
-from ktui._adapters.topic_diff.safety import is_weaker
-from ktui._adapters.topic_diff.side import Side
-from ktui._adapters.topic_diff.unchecked import Unchecked
+from ktui.adapters.client.leaders import LeaderMap
+from ktui.adapters.client.requests.topic_settings import settings_from_configs
+from ktui.adapters.client.types import OffsetRange, TopicPartition
+from ktui.adapters.common.concurrency import gather_pair
+from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.groups.model import PartitionOffset
+from ktui.adapters.groups.unread import FirstRecords, read_first_records
+from ktui.adapters.mirror.model import MirroredTopic
+from ktui.adapters.mirror.pairing import PairedFlow
+from ktui.adapters.mirror.progress import PartitionState, count_lost
+from ktui.adapters.mirror.refills import find_refilled
+from ktui.adapters.mirror.samples import Sampler, restamped_topics
+from ktui.adapters.topic_diff.compare import Comparison, Difference, compare_topics
+from ktui.adapters.topic_diff.safety import is_weaker
+from ktui.adapters.topic_diff.side import Side
+from ktui.adapters.topic_diff.unchecked import Unchecked
 
 _NO_RECORDS: Final = OffsetRange(0, 0)
 

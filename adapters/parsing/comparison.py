@@ -12,7 +12,7 @@ from datetime import UTC, tzinfo
 from decimal import Decimal
 from typing import Any, Final
 
-from ktui._adapters.parsing.instants import epoch_instant, names_zone, parse_instant
+from ktui.adapters.parsing.instants import epoch_instant, names_zone, parse_instant
 
 _NUMBER: Final = re.compile(
     r"\s*(?:[-+]?(?:\d+(?:\.\d+)?|\.\d+)(?:[eE][-+]?\d{1,4})?|-?Infinity)\s*", re.ASCII

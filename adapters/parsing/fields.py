@@ -13,9 +13,9 @@ from datetime import UTC, tzinfo
 from pathlib import Path
 from typing import Any, Final, NamedTuple, TypeAlias
 
-from ktui._adapters.parsing.sizes import parse_size_bytes
-from ktui._adapters.parsing.timestamps import InvalidTimeError, parse_timestamp_ms
-from ktui._frozen import frozen
+from ktui.adapters.parsing.sizes import parse_size_bytes
+from ktui.adapters.parsing.timestamps import InvalidTimeError, parse_timestamp_ms
+from ktui.frozen import frozen
 
 _SEPARATORS: Final = re.compile(r"[\s,]+")
 _PERCENT: Final = re.compile(r"([0-9]{1,3}(?:\.[0-9]{1,6})?)\s*%?")

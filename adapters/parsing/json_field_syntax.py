@@ -12,8 +12,8 @@ import json
 import re
 from typing import Final
 
-from ktui._adapters.parsing.instants import is_impossible_time
-from ktui._adapters.parsing.json_fields import FieldPath, Literal, PathStep, RecursiveStep, WildcardStep
+from ktui.adapters.parsing.instants import is_impossible_time
+from ktui.adapters.parsing.json_fields import FieldPath, Literal, PathStep, RecursiveStep, WildcardStep
 
 NAME: Final = r"[\w@$-]+"
 QUOTED: Final = r'"(?:[^"\\]|\\.)*"|\'[^\']*\''

@@ -14,9 +14,9 @@ from datetime import UTC, tzinfo
 from enum import Enum
 from typing import Any, Final
 
-from ktui._adapters.parsing.comparison import Comparator
-from ktui._adapters.parsing.safe_regex import safe_search
-from ktui._frozen import frozen
+from ktui.adapters.parsing.comparison import Comparator
+from ktui.adapters.parsing.safe_regex import safe_search
+from ktui.frozen import frozen
 
 Literal = str | int | float | bool | None
 

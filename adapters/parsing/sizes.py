@@ -6,7 +6,7 @@ import re
 from decimal import Decimal
 from typing import Final
 
-from ktui._adapters.parsing.durations import collapse_whitespace
+from ktui.adapters.parsing.durations import collapse_whitespace
 
 _SIZE: Final = re.compile(
     r"(\d{1,18}(?:\.\d{1,9})?) ?(?:([kmgt])(i)?)?(?:b|bytes?)?", re.ASCII | re.IGNORECASE

@@ -12,7 +12,7 @@ from datetime import UTC, date, datetime, time, timedelta, timezone, tzinfo
 from time import time as time_now
 from typing import Final
 
-from ktui._adapters.parsing.durations import (
+from ktui.adapters.parsing.durations import (
     NotADurationError,
     collapse_whitespace,
     parse_duration_ms,

@@ -7,19 +7,19 @@ from collections.abc import Callable, Iterator, Mapping
 from math import inf
 from typing import Final
 
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.placement.brokers import disk_rooms, is_closed, is_measured, other_bytes
-from ktui._adapters.placement.disk_room import volumes
-from ktui._adapters.placement.filling import fill_new_brokers
-from ktui._adapters.placement.greedy import Tick, levelling, pour
-from ktui._adapters.placement.jbod import identify_disks
-from ktui._adapters.placement.model import BalanceGoal, ClusterLayout, PartitionState, PlacementPlan
-from ktui._adapters.placement.notes import balance_notes, name_brokers
-from ktui._adapters.placement.obstacles import explain_obstacle
-from ktui._adapters.placement.placement import Placement
-from ktui._adapters.placement.preconditions import missing_racks
-from ktui._adapters.placement.result import build_plan
-from ktui._adapters.placement.search import (
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.placement.brokers import disk_rooms, is_closed, is_measured, other_bytes
+from ktui.adapters.placement.disk_room import volumes
+from ktui.adapters.placement.filling import fill_new_brokers
+from ktui.adapters.placement.greedy import Tick, levelling, pour
+from ktui.adapters.placement.jbod import identify_disks
+from ktui.adapters.placement.model import BalanceGoal, ClusterLayout, PartitionState, PlacementPlan
+from ktui.adapters.placement.notes import balance_notes, name_brokers
+from ktui.adapters.placement.obstacles import explain_obstacle
+from ktui.adapters.placement.placement import Placement
+from ktui.adapters.placement.preconditions import missing_racks
+from ktui.adapters.placement.result import build_plan
+from ktui.adapters.placement.search import (
     AIM,
     PRECISION,
     TOLERANCE,
@@ -29,7 +29,7 @@ from ktui._adapters.placement.search import (
     levelled,
     lower_fullest,
 )
-from ktui._adapters.placement.tabu import Caps
+from ktui.adapters.placement.tabu import Caps
 
 _MAX_ROUNDS: Final = 20
 _TICKS_PER_REPORT: Final = 256

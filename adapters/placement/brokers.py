@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Hashable, Iterable
 from statistics import median_low
 
-from ktui._adapters.placement.disk_room import DiskRoom, open_directories, volumes
-from ktui._adapters.placement.model import BrokerLayout, Replicas
+from ktui.adapters.placement.disk_room import DiskRoom, open_directories, volumes
+from ktui.adapters.placement.model import BrokerLayout, Replicas
 
 
 class Racks(dict[Replicas, tuple[Hashable, ...]]):

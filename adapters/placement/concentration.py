@@ -6,10 +6,10 @@ from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from itertools import chain
 
-from ktui._adapters.placement.model import Concentration, Replicas, TopicShare
-from ktui._adapters.placement.notes import count_partitions, name_brokers, name_some
-from ktui._adapters.placement.placement import Placement
-from ktui._adapters.placement.spread import MAX_SHARE, broker_weights, round_up
+from ktui.adapters.placement.model import Concentration, Replicas, TopicShare
+from ktui.adapters.placement.notes import count_partitions, name_brokers, name_some
+from ktui.adapters.placement.placement import Placement
+from ktui.adapters.placement.spread import MAX_SHARE, broker_weights, round_up
 
 
 def measure_concentration(placement: Placement, topics: Iterable[str]) -> Concentration | None:

@@ -8,8 +8,8 @@ from collections.abc import Collection, Sequence
 from dataclasses import field
 from typing import Final
 
-from ktui._adapters.cluster.model import LogDirUsage
-from ktui._frozen import frozen
+from ktui.adapters.cluster.model import LogDirUsage
+from ktui.frozen import frozen
 
 SAME_VOLUME_DRIFT: Final = 0.0002
 """The share of a volume by which its free space may change while a broker measures its directories in turn."""

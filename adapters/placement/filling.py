@@ -11,9 +11,9 @@ from collections.abc import Hashable, Mapping, Sequence
 from random import Random
 from typing import Final
 
-from ktui._adapters.placement.greedy import Tick
-from ktui._adapters.placement.placement import Placement, Step
-from ktui._adapters.placement.search import AIM
+from ktui.adapters.placement.greedy import Tick
+from ktui.adapters.placement.placement import Placement, Step
+from ktui.adapters.placement.search import AIM
 
 _UNDERFILLED: Final = 0.8
 """The fraction of its reachable level under which a broker is filled like a new one."""

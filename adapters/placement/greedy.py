@@ -6,7 +6,7 @@ from bisect import bisect_right
 from collections.abc import Callable, Hashable
 from math import inf
 
-from ktui._adapters.placement.placement import Placement, Step
+from ktui.adapters.placement.placement import Placement, Step
 
 Allowance = Callable[[int, int], float]
 """A function that returns the size of the largest replica that a source may give to a target now."""

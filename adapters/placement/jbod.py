@@ -9,8 +9,8 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import Final
 
-from ktui._adapters.placement.disk_room import SAME_VOLUME_DRIFT, Volume, volumes
-from ktui._adapters.placement.model import BrokerLayout, ClusterLayout
+from ktui.adapters.placement.disk_room import SAME_VOLUME_DRIFT, Volume, volumes
+from ktui.adapters.placement.model import BrokerLayout, ClusterLayout
 
 _MAX_OVERHEAD: Final = 0.1
 """The share of a disk that an empty file system may use. ext4 reserves 5%."""

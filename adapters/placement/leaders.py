@@ -7,10 +7,10 @@ from collections.abc import Iterator, Mapping
 from math import ceil, floor
 from typing import Final
 
-from ktui._adapters.placement.model import Replicas
-from ktui._adapters.placement.notes import name_some
-from ktui._adapters.placement.placement import Placement
-from ktui._adapters.placement.spread import MAX_SHARE
+from ktui.adapters.placement.model import Replicas
+from ktui.adapters.placement.notes import name_some
+from ktui.adapters.placement.placement import Placement
+from ktui.adapters.placement.spread import MAX_SHARE
 
 _TOLERANCE: Final = 0.03
 """The distance from the mean within which a broker's number of leaders is left alone."""

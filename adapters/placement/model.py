@@ -7,9 +7,9 @@ from dataclasses import field
 from enum import Enum
 from typing import Final, NamedTuple
 
-from ktui._adapters.client.types import TopicPartition
-from ktui._adapters.cluster.model import LogDirUsage
-from ktui._frozen import frozen
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.cluster.model import LogDirUsage
+from ktui.frozen import frozen
 
 Replicas = tuple[int, ...]
 """The broker IDs of a partition's replicas, with the preferred leader first."""

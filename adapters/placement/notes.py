@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 
-from ktui._adapters.common.formats import counted
-from ktui._adapters.common.formats import name_brokers as name_brokers
-from ktui._adapters.common.formats import name_some as name_some
-from ktui._adapters.placement.brokers import disk_rooms, is_closed, is_measured
-from ktui._adapters.placement.disk_room import bytes_at, volumes
-from ktui._adapters.placement.model import (
+from ktui.adapters.common.formats import counted
+from ktui.adapters.common.formats import name_brokers as name_brokers
+from ktui.adapters.common.formats import name_some as name_some
+from ktui.adapters.placement.brokers import disk_rooms, is_closed, is_measured
+from ktui.adapters.placement.disk_room import bytes_at, volumes
+from ktui.adapters.placement.model import (
     DEFAULT_LIMIT,
     BalanceGoal,
     BrokerLayout,

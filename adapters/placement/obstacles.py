@@ -6,11 +6,11 @@ from collections import defaultdict
 from collections.abc import Collection
 from typing import Final
 
-from ktui._adapters.placement.brokers import is_closed, is_measured
-from ktui._adapters.placement.model import BalanceGoal
-from ktui._adapters.placement.notes import name_brokers, percent
-from ktui._adapters.placement.placement import Placement
-from ktui._adapters.placement.search import TOLERANCE, fullest_share
+from ktui.adapters.placement.brokers import is_closed, is_measured
+from ktui.adapters.placement.model import BalanceGoal
+from ktui.adapters.placement.notes import name_brokers, percent
+from ktui.adapters.placement.placement import Placement
+from ktui.adapters.placement.search import TOLERANCE, fullest_share
 
 _UNDERFILLED: Final = 0.5
 """The fraction of the mean under which a broker counts as left out of the balance."""

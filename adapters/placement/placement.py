@@ -7,10 +7,10 @@ from bisect import bisect_left, insort
 from collections.abc import Collection, Iterable, Mapping
 from typing import NamedTuple
 
-from ktui._adapters.placement.brokers import Racks, assumed_capacities, is_measured, settled_bytes
-from ktui._adapters.placement.disk_room import DiskRoom
-from ktui._adapters.placement.model import ClusterLayout, Replicas
-from ktui._adapters.placement.spread import TopicSpread
+from ktui.adapters.placement.brokers import Racks, assumed_capacities, is_measured, settled_bytes
+from ktui.adapters.placement.disk_room import DiskRoom
+from ktui.adapters.placement.model import ClusterLayout, Replicas
+from ktui.adapters.placement.spread import TopicSpread
 
 
 class Step(NamedTuple):

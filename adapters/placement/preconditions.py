@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
 
-from ktui._adapters.client.types import TopicPartition
-from ktui._adapters.cluster.model import BrokerState, ClusterSnapshot
-from ktui._adapters.cluster.partitions import Column, column
-from ktui._adapters.cluster.replica_sets import lookup_replicas
-from ktui._adapters.cluster.topics import Topic
-from ktui._adapters.placement.brokers import can_receive, is_measured
-from ktui._adapters.placement.model import BrokerLayout, Replicas
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
+from ktui.adapters.cluster.partitions import Column, column
+from ktui.adapters.cluster.replica_sets import lookup_replicas
+from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.placement.brokers import can_receive, is_measured
+from ktui.adapters.placement.model import BrokerLayout, Replicas
 
 
 def polled_brokers(snapshot: ClusterSnapshot) -> tuple[BrokerLayout, ...]:

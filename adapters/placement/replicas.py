@@ -13,13 +13,13 @@ from dataclasses import replace
 from itertools import accumulate, chain
 from typing import Final, NamedTuple
 
-from ktui._adapters.client.types import TopicPartition
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.placement.brokers import disk_rooms
-from ktui._adapters.placement.concentration import removal_notes
-from ktui._adapters.placement.jbod import identify_disks
-from ktui._adapters.placement.model import DEFAULT_LIMIT, ClusterLayout, PartitionState, PlacementPlan
-from ktui._adapters.placement.notes import (
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.placement.brokers import disk_rooms
+from ktui.adapters.placement.concentration import removal_notes
+from ktui.adapters.placement.jbod import identify_disks
+from ktui.adapters.placement.model import DEFAULT_LIMIT, ClusterLayout, PartitionState, PlacementPlan
+from ktui.adapters.placement.notes import (
     broker_notes,
     count_partitions,
     full_disk_notes,
@@ -27,11 +27,11 @@ from ktui._adapters.placement.notes import (
     name_some,
     percent,
 )
-from ktui._adapters.placement.placement import Placement
-from ktui._adapters.placement.preconditions import factor_objection, no_receiver_message
-from ktui._adapters.placement.respread import respread
-from ktui._adapters.placement.result import build_plan
-from ktui._adapters.placement.search import (
+from ktui.adapters.placement.placement import Placement
+from ktui.adapters.placement.preconditions import factor_objection, no_receiver_message
+from ktui.adapters.placement.respread import respread
+from ktui.adapters.placement.result import build_plan
+from ktui.adapters.placement.search import (
     AIM,
     PRECISION,
     TOLERANCE,
@@ -40,7 +40,7 @@ from ktui._adapters.placement.search import (
     fullest_share,
     lower_fullest,
 )
-from ktui._adapters.placement.spread import TopicSpread
+from ktui.adapters.placement.spread import TopicSpread
 
 _DRAIN_OVERHEAD: Final = 0.2
 """The bytes that a drain may copy to make room, as a share of the bytes that it must copy."""

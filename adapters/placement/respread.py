@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Mapping
 
-from ktui._adapters.placement.placement import Placement, Step
+from ktui.adapters.placement.placement import Placement, Step
 
 
 def respread(placement: Placement) -> None:

@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping
 
-from ktui._adapters.placement.brokers import capacity_bytes, other_bytes, settled_bytes
-from ktui._adapters.placement.concentration import measure_concentration, rack_notes, spread_notes
-from ktui._adapters.placement.leaders import Leaders
-from ktui._adapters.placement.model import BrokerUsage, Move, PlacementPlan, Replicas
-from ktui._adapters.placement.placement import Placement
+from ktui.adapters.placement.brokers import capacity_bytes, other_bytes, settled_bytes
+from ktui.adapters.placement.concentration import measure_concentration, rack_notes, spread_notes
+from ktui.adapters.placement.leaders import Leaders
+from ktui.adapters.placement.model import BrokerUsage, Move, PlacementPlan, Replicas
+from ktui.adapters.placement.placement import Placement
 
 
 def build_plan(

@@ -5,10 +5,10 @@ from __future__ import annotations
 from math import inf
 from typing import Final
 
-from ktui._adapters.placement.disk_room import bytes_at
-from ktui._adapters.placement.greedy import Tick, levelling, pour
-from ktui._adapters.placement.placement import Placement
-from ktui._adapters.placement.tabu import Caps, TabuSearch, ways_back
+from ktui.adapters.placement.disk_room import bytes_at
+from ktui.adapters.placement.greedy import Tick, levelling, pour
+from ktui.adapters.placement.placement import Placement
+from ktui.adapters.placement.tabu import Caps, TabuSearch, ways_back
 
 TOLERANCE: Final = 0.05
 """The distance from what is reachable within which a broker is left alone."""

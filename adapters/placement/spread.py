@@ -9,8 +9,8 @@ from itertools import chain
 from math import ceil
 from typing import Final
 
-from ktui._adapters.placement.brokers import Racks, assumed_capacities, is_closed
-from ktui._adapters.placement.model import ClusterLayout
+from ktui.adapters.placement.brokers import Racks, assumed_capacities, is_closed
+from ktui.adapters.placement.model import ClusterLayout
 
 MAX_SHARE: Final = 1.25
 """The multiple of its fair share of a topic, rounded up, beyond which a broker receives no more of that topic."""

@@ -14,8 +14,8 @@ from math import inf
 from random import Random
 from typing import Final
 
-from ktui._adapters.placement.greedy import Tick
-from ktui._adapters.placement.placement import Placement, Step
+from ktui.adapters.placement.greedy import Tick
+from ktui.adapters.placement.placement import Placement, Step
 
 Caps = Mapping[int, float]
 """The most bytes that each broker should hold."""

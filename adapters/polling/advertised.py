@@ -11,11 +11,11 @@ from contextlib import suppress
 from functools import partial
 from typing import Final
 
-from ktui._adapters.client.connections.race import first_success
-from ktui._adapters.client.connections.timeouts import network_timeout
-from ktui._adapters.cluster.model import UNREACHABLE_LISTENERS
-from ktui._adapters.common.address_advice import advertised_address_advice
-from ktui._adapters.common.errors import (
+from ktui.adapters.client.connections.race import first_success
+from ktui.adapters.client.connections.timeouts import network_timeout
+from ktui.adapters.cluster.model import UNREACHABLE_LISTENERS
+from ktui.adapters.common.address_advice import advertised_address_advice
+from ktui.adapters.common.errors import (
     AdapterError,
     AdvertisedAddressError,
     AuthenticationError,
@@ -23,8 +23,8 @@ from ktui._adapters.common.errors import (
     ConnectError,
     FailureKind,
 )
-from ktui._adapters.polling.mode_and_log_dirs import ModePoller
-from ktui._adapters.polling.poller import QUICK_TIMEOUT_S, Poller, PollState
+from ktui.adapters.polling.mode_and_log_dirs import ModePoller
+from ktui.adapters.polling.poller import QUICK_TIMEOUT_S, Poller, PollState
 
 PERIOD_S: Final = 1.0
 PROBE_PERIOD_S: Final = 5.0

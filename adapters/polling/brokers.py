@@ -10,21 +10,21 @@ from collections.abc import Awaitable, Callable, Collection, Mapping
 from functools import partial
 from typing import Final
 
-from ktui._adapters.client.connections.backoff import Backoff
-from ktui._adapters.client.connections.lane import Lane
-from ktui._adapters.client.connections.link import Link
-from ktui._adapters.client.connections.pool import AnyLink, NodeLink
-from ktui._adapters.client.connections.race import first_success
-from ktui._adapters.client.requests.api_versions import api_versions
-from ktui._adapters.client.requests.describe_cluster import (
+from ktui.adapters.client.connections.backoff import Backoff
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.connections.pool import AnyLink, NodeLink
+from ktui.adapters.client.connections.race import first_success
+from ktui.adapters.client.requests.api_versions import api_versions
+from ktui.adapters.client.requests.describe_cluster import (
     ClusterDescription,
     DescribedBroker,
     describe_cluster,
 )
-from ktui._adapters.client.requests.metadata.header import MetadataHeader
-from ktui._adapters.cluster.events import BrokersChanged, ClusterIdentified
-from ktui._adapters.cluster.misreported_brokers import possibly_fenced_brokers
-from ktui._adapters.cluster.model import (
+from ktui.adapters.client.requests.metadata.header import MetadataHeader
+from ktui.adapters.cluster.events import BrokersChanged, ClusterIdentified
+from ktui.adapters.cluster.misreported_brokers import possibly_fenced_brokers
+from ktui.adapters.cluster.model import (
     DISCOVERED_ZOOKEEPER,
     MIN_ISR,
     OTHER_CLUSTER,
@@ -33,8 +33,8 @@ from ktui._adapters.cluster.model import (
     ClusterSnapshot,
     Mode,
 )
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.errors import (
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import (
     AdapterError,
     ClusterMismatchError,
     ConnectError,
@@ -42,10 +42,10 @@ from ktui._adapters.common.errors import (
     NoResponseError,
     WrongClusterError,
 )
-from ktui._adapters.polling.each_controller import is_node_responding
-from ktui._adapters.polling.poller import QUICK_TIMEOUT_S, Poller, PollState
-from ktui._adapters.polling.probe_evidence import Evidence, evidence_of
-from ktui._adapters.polling.rest import SHARED_RESPONSE_S
+from ktui.adapters.polling.each_controller import is_node_responding
+from ktui.adapters.polling.poller import QUICK_TIMEOUT_S, Poller, PollState
+from ktui.adapters.polling.probe_evidence import Evidence, evidence_of
+from ktui.adapters.polling.rest import SHARED_RESPONSE_S
 
 PERIOD_S: Final = 1.0
 _MAX_REUSE_S: Final = 10.0

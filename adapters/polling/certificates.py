@@ -5,9 +5,9 @@ from __future__ import annotations
 import time
 from typing import Final
 
-from ktui._adapters.cluster.model import CERTIFICATE, OWN_CERTIFICATE
-from ktui._adapters.common.errors import FailureKind
-from ktui._adapters.polling.poller import Poller
+from ktui.adapters.cluster.model import CERTIFICATE, OWN_CERTIFICATE
+from ktui.adapters.common.errors import FailureKind
+from ktui.adapters.polling.poller import Poller
 
 PERIOD_S: Final = 10.0
 SEARCH_PERIOD_S: Final = 1.0

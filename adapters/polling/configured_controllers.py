@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Final, NamedTuple
 
-from ktui._adapters.client.connections.lane import Lane
-from ktui._adapters.client.requests.broker_configs import describe_broker_configs
-from ktui._adapters.client.requests.config_values import ConfigValue
-from ktui._adapters.common.addresses import Address, parse_addresses
-from ktui._adapters.common.errors import AdapterError, ConfigError, NoResponseError
-from ktui._adapters.polling.poller import QUICK_TIMEOUT_S, PollState
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.requests.broker_configs import describe_broker_configs
+from ktui.adapters.client.requests.config_values import ConfigValue
+from ktui.adapters.common.addresses import Address, parse_addresses
+from ktui.adapters.common.errors import AdapterError, ConfigError, NoResponseError
+from ktui.adapters.polling.poller import QUICK_TIMEOUT_S, PollState
 
 VOTERS: Final = "controller.quorum.voters"
 BOOTSTRAP: Final = "controller.quorum.bootstrap.servers"

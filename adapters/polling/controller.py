@@ -15,19 +15,19 @@ from enum import Enum, auto
 from math import inf
 from typing import TYPE_CHECKING, Final
 
-from ktui._adapters.client.connections.lane import Lane
-from ktui._adapters.client.connections.timeouts import network_timeout
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.client.requests.describe_cluster import read_controller_cluster_id
-from ktui._adapters.client.requests.describe_quorum import QuorumResponse, describe_quorum
-from ktui._adapters.client.requests.metadata.decoder import MetadataDecoder, run_steps
-from ktui._adapters.client.requests.metadata.request import RawMetadata, fetch_metadata
-from ktui._adapters.cluster.compatible import NO_MODE_REPORTED
-from ktui._adapters.cluster.events import ClusterEvent, ClusterIdentified, ControllerChanged, QuorumObserved
-from ktui._adapters.cluster.model import Controller, Mode
-from ktui._adapters.cluster.problems.quorum_replicas import has_lost_majority
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.errors import (
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.connections.timeouts import network_timeout
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.requests.describe_cluster import read_controller_cluster_id
+from ktui.adapters.client.requests.describe_quorum import QuorumResponse, describe_quorum
+from ktui.adapters.client.requests.metadata.decoder import MetadataDecoder, run_steps
+from ktui.adapters.client.requests.metadata.request import RawMetadata, fetch_metadata
+from ktui.adapters.cluster.compatible import NO_MODE_REPORTED
+from ktui.adapters.cluster.events import ClusterEvent, ClusterIdentified, ControllerChanged, QuorumObserved
+from ktui.adapters.cluster.model import Controller, Mode
+from ktui.adapters.cluster.problems.quorum_replicas import has_lost_majority
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import (
     AdapterError,
     AuthorizationError,
     ClusterMismatchError,
@@ -36,13 +36,13 @@ from ktui._adapters.common.errors import (
     NotSupportedError,
     RequestError,
 )
-from ktui._adapters.polling.configured_controllers import fetch_configured_controllers
-from ktui._adapters.polling.controller_roles import ControllerRolesPoller
-from ktui._adapters.polling.mismatches import RECHECK_PERIOD_S
-from ktui._adapters.polling.poller import QUICK_TIMEOUT_S, Poller, PollState
+from ktui.adapters.polling.configured_controllers import fetch_configured_controllers
+from ktui.adapters.polling.controller_roles import ControllerRolesPoller
+from ktui.adapters.polling.mismatches import RECHECK_PERIOD_S
+from ktui.adapters.polling.poller import QUICK_TIMEOUT_S, Poller, PollState
 
 if TYPE_CHECKING:
-    from ktui._adapters.zookeeper.decode import ControllerNode
+    from ktui.adapters.zookeeper.decode import ControllerNode
 
 PERIOD_S: Final = 1.0
 SEARCH_PERIOD_S: Final = 0.25

@@ -6,14 +6,14 @@ import asyncio
 from collections.abc import Mapping
 from typing import Final
 
-from ktui._adapters.client.connections.lane import Lane
-from ktui._adapters.client.requests.broker_configs import describe_broker_configs
-from ktui._adapters.client.requests.config_values import ConfigValue
-from ktui._adapters.cluster.events import QuorumObserved
-from ktui._adapters.cluster.model import Quorum
-from ktui._adapters.cluster.problems.quorum_replicas import has_vacancy, with_combined_observers
-from ktui._adapters.common.errors import AdapterError
-from ktui._adapters.polling.poller import QUICK_TIMEOUT_S, Poller, PollState
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.requests.broker_configs import describe_broker_configs
+from ktui.adapters.client.requests.config_values import ConfigValue
+from ktui.adapters.cluster.events import QuorumObserved
+from ktui.adapters.cluster.model import Quorum
+from ktui.adapters.cluster.problems.quorum_replicas import has_vacancy, with_combined_observers
+from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.polling.poller import QUICK_TIMEOUT_S, Poller, PollState
 
 ROLES: Final = "process.roles"
 _PERIOD_S: Final = 5.0

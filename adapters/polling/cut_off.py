@@ -11,13 +11,13 @@ import time
 from contextlib import suppress
 from typing import Final
 
-from ktui._adapters.client.connections.lane import Lane
-from ktui._adapters.client.requests.api_versions import api_versions
-from ktui._adapters.client.requests.describe_quorum import QuorumResponse, describe_quorum
-from ktui._adapters.cluster.model import CUT_OFF_FAULT, BrokerState, Mode, Quorum, broker_location
-from ktui._adapters.cluster.problems.quorum_replicas import has_lost_majority, is_fetching, replicas_of
-from ktui._adapters.common.errors import AdapterError, AuthorizationError, NotSupportedError
-from ktui._adapters.polling.poller import QUICK_TIMEOUT_S, Poller, PollState
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.requests.api_versions import api_versions
+from ktui.adapters.client.requests.describe_quorum import QuorumResponse, describe_quorum
+from ktui.adapters.cluster.model import CUT_OFF_FAULT, BrokerState, Mode, Quorum, broker_location
+from ktui.adapters.cluster.problems.quorum_replicas import has_lost_majority, is_fetching, replicas_of
+from ktui.adapters.common.errors import AdapterError, AuthorizationError, NotSupportedError
+from ktui.adapters.polling.poller import QUICK_TIMEOUT_S, Poller, PollState
 
 PERIOD_S: Final = 1.0
 CONFIRM_S: Final = 8.0

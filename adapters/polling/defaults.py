@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from typing import Final
 
-from ktui._adapters.client.connections.lane import Lane
-from ktui._adapters.client.requests.broker_defaults import describe_broker_defaults
-from ktui._adapters.common.errors import AdapterError, AuthorizationError, NoResponseError
-from ktui._adapters.polling.poller import QUICK_TIMEOUT_S, Poller, PollState
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.requests.broker_defaults import describe_broker_defaults
+from ktui.adapters.common.errors import AdapterError, AuthorizationError, NoResponseError
+from ktui.adapters.polling.poller import QUICK_TIMEOUT_S, Poller, PollState
 
 PERIOD_S: Final = 600.0
 SEARCH_PERIOD_S: Final = 1.0

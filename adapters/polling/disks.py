@@ -5,11 +5,11 @@ from __future__ import annotations
 import asyncio
 from typing import Final
 
-from ktui._adapters.client.connections.lane import Lane
-from ktui._adapters.client.requests.log_dirs import describe_log_dirs
-from ktui._adapters.cluster.events import LogDirsObserved
-from ktui._adapters.common.errors import AdapterError
-from ktui._adapters.polling.poller import QUICK_TIMEOUT_S, Poller
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.requests.log_dirs import describe_log_dirs
+from ktui.adapters.cluster.events import LogDirsObserved
+from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.polling.poller import QUICK_TIMEOUT_S, Poller
 
 PERIOD_S: Final = 30.0
 

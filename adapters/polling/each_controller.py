@@ -11,22 +11,22 @@ from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from typing import Final
 
-from ktui._adapters.client.connections.lane import Lane
-from ktui._adapters.client.connections.link import Link
-from ktui._adapters.client.connections.reasons import CLOSED_WITH_PROVEN_SETTINGS
-from ktui._adapters.client.requests.describe_cluster import controllers_by_id
-from ktui._adapters.client.requests.describe_quorum import QuorumResponse
-from ktui._adapters.client.requests.metadata_log import known_leader
-from ktui._adapters.cluster.events import ControllersAsked
-from ktui._adapters.cluster.model import ControllerProbe, Mode, Quorum
-from ktui._adapters.cluster.problems.controllers import confirmed_down_controllers, quorum_majority
-from ktui._adapters.cluster.problems.quorum_lag import is_caught_up
-from ktui._adapters.cluster.problems.quorum_replicas import is_fetching, replaced_voters
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.errors import AdapterError, ConnectError, FailureKind, NoResponseError
-from ktui._adapters.polling.configured_controllers import fetch_configured_controllers
-from ktui._adapters.polling.poller import Poller, PollState
-from ktui._adapters.polling.probe_evidence import Evidence, evidence_of
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.connections.reasons import CLOSED_WITH_PROVEN_SETTINGS
+from ktui.adapters.client.requests.describe_cluster import controllers_by_id
+from ktui.adapters.client.requests.describe_quorum import QuorumResponse
+from ktui.adapters.client.requests.metadata_log import known_leader
+from ktui.adapters.cluster.events import ControllersAsked
+from ktui.adapters.cluster.model import ControllerProbe, Mode, Quorum
+from ktui.adapters.cluster.problems.controllers import confirmed_down_controllers, quorum_majority
+from ktui.adapters.cluster.problems.quorum_lag import is_caught_up
+from ktui.adapters.cluster.problems.quorum_replicas import is_fetching, replaced_voters
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import AdapterError, ConnectError, FailureKind, NoResponseError
+from ktui.adapters.polling.configured_controllers import fetch_configured_controllers
+from ktui.adapters.polling.poller import Poller, PollState
+from ktui.adapters.polling.probe_evidence import Evidence, evidence_of
 
 PERIOD_S: Final = 1.0
 RESPONSE_TIMEOUT_S: Final = 1.0

@@ -11,16 +11,16 @@ from collections.abc import Callable, Mapping
 from math import inf
 from typing import Final
 
-from ktui._adapters.client.connections.lane import Lane
-from ktui._adapters.client.requests.topic_partitions import PARTITIONS_PER_PAGE, describe_partitions_by_topic
-from ktui._adapters.cluster.elections import CandidatesByTopic, LeaderCandidates
-from ktui._adapters.cluster.events import EligibleLeadersObserved
-from ktui._adapters.cluster.health import PartitionClass
-from ktui._adapters.cluster.model import ClusterSnapshot, Mode
-from ktui._adapters.cluster.partitions import partition_at
-from ktui._adapters.cluster.topics import Topic, TopicMap
-from ktui._adapters.common.errors import NotSupportedError
-from ktui._adapters.polling.poller import Poller, PollState
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.requests.topic_partitions import PARTITIONS_PER_PAGE, describe_partitions_by_topic
+from ktui.adapters.cluster.elections import CandidatesByTopic, LeaderCandidates
+from ktui.adapters.cluster.events import EligibleLeadersObserved
+from ktui.adapters.cluster.health import PartitionClass
+from ktui.adapters.cluster.model import ClusterSnapshot, Mode
+from ktui.adapters.cluster.partitions import partition_at
+from ktui.adapters.cluster.topics import Topic, TopicMap
+from ktui.adapters.common.errors import NotSupportedError
+from ktui.adapters.polling.poller import Poller, PollState
 
 PERIOD_S: Final = 1.0
 REFRESH_S: Final = 5.0

@@ -10,12 +10,12 @@ import asyncio
 from dataclasses import dataclass
 from typing import Final
 
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.client.connections.lane import Lane
-from ktui._adapters.client.connections.link import Link
-from ktui._adapters.client.connections.pool import BrokerPool
-from ktui._adapters.client.requests.cluster_id import verified_pool
-from ktui._adapters.client.requests.metadata.request import RawMetadata, fetch_metadata
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.requests.cluster_id import verified_pool
+from ktui.adapters.client.requests.metadata.request import RawMetadata, fetch_metadata
 
 CONNECT_WAIT_S: Final = 0.1
 """The longest wait for the connection here. Any further waiting is left to the code that needs the response."""

@@ -13,14 +13,14 @@ from math import inf
 from time import monotonic
 from typing import Final
 
-from ktui._adapters.client.connections.lane import Lane
-from ktui._adapters.client.connections.link import Link
-from ktui._adapters.client.connections.timeouts import network_timeout
-from ktui._adapters.client.requests.log_dirs import describe_log_dirs
-from ktui._adapters.client.requests.metadata.missing import MissingNames, classify_missing_topics
-from ktui._adapters.cluster.model import HIDDEN_TOPICS, NO_TOPICS_RETURNED
-from ktui._adapters.common.errors import AdapterError, AuthorizationError, FailureKind, NotSupportedError
-from ktui._adapters.polling.poller import QUICK_TIMEOUT_S, PollState
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.connections.timeouts import network_timeout
+from ktui.adapters.client.requests.log_dirs import describe_log_dirs
+from ktui.adapters.client.requests.metadata.missing import MissingNames, classify_missing_topics
+from ktui.adapters.cluster.model import HIDDEN_TOPICS, NO_TOPICS_RETURNED
+from ktui.adapters.common.errors import AdapterError, AuthorizationError, FailureKind, NotSupportedError
+from ktui.adapters.polling.poller import QUICK_TIMEOUT_S, PollState
 
 CHECK_INTERVAL_S: Final = 10.0
 LARGE_METADATA_BYTES: Final = 100_000

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterator
 
-from ktui._adapters.cluster.model import HUNG, broker_location
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.polling.poller import PollState
+from ktui.adapters.cluster.model import HUNG, broker_location
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.polling.poller import PollState
 
 
 def report_hung_brokers(state: PollState, suspects: Collection[int], listed: Collection[Address]) -> None:

@@ -7,12 +7,12 @@ from math import inf
 from time import monotonic
 from typing import Final
 
-from ktui._adapters.client.connections.lane import Lane
-from ktui._adapters.client.requests.internal_topics import REPLICATION_SETTINGS, uncreatable_topics
-from ktui._adapters.cluster.misreported_brokers import count_possible_brokers
-from ktui._adapters.cluster.model import INTERNAL_TOPIC, VERSIONS, ClusterSnapshot, broker_location
-from ktui._adapters.common.errors import AdapterError, ConnectError, FailureKind, NoResponseError
-from ktui._adapters.polling.poller import QUICK_TIMEOUT_S, Poller, PollState
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.requests.internal_topics import REPLICATION_SETTINGS, uncreatable_topics
+from ktui.adapters.cluster.misreported_brokers import count_possible_brokers
+from ktui.adapters.cluster.model import INTERNAL_TOPIC, VERSIONS, ClusterSnapshot, broker_location
+from ktui.adapters.common.errors import AdapterError, ConnectError, FailureKind, NoResponseError
+from ktui.adapters.polling.poller import QUICK_TIMEOUT_S, Poller, PollState
 
 PERIOD_S: Final = 2.0
 RECHECK_S: Final = 600.0

@@ -7,11 +7,11 @@ from itertools import chain, islice
 from operator import attrgetter
 from typing import Final
 
-from ktui._adapters.client.client import KafkaClient, LinkPool, known_values
-from ktui._adapters.client.leaders import LeaderMap
-from ktui._adapters.client.types import OffsetSpec, TopicPartition
-from ktui._adapters.cluster.topics import Topic
-from ktui._adapters.common.errors import NotSupportedError
+from ktui.adapters.client.client import KafkaClient, LinkPool, known_values
+from ktui.adapters.client.leaders import LeaderMap
+from ktui.adapters.client.types import OffsetSpec, TopicPartition
+from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.common.errors import NotSupportedError
 
 MAX_BATCH_PARTITIONS: Final = 2_000
 """The limit of partitions per batch, because the leader reads a segment of each."""

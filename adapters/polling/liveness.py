@@ -14,21 +14,21 @@ from itertools import count
 from math import inf
 from typing import Final
 
-from ktui._adapters.client.connections.lane import Lane
-from ktui._adapters.client.connections.network_meter import NodeMeter
-from ktui._adapters.client.requests.api_versions import ping
-from ktui._adapters.cluster.model import NEVER_REACHED, broker_location
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.errors import AdapterError, ConnectError, FailureKind
-from ktui._adapters.polling.poller import QUICK_TIMEOUT_S, Poller, PollState
-from ktui._adapters.polling.probe_evidence import (
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.connections.network_meter import NodeMeter
+from ktui.adapters.client.requests.api_versions import ping
+from ktui.adapters.cluster.model import NEVER_REACHED, broker_location
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import AdapterError, ConnectError, FailureKind
+from ktui.adapters.polling.poller import QUICK_TIMEOUT_S, Poller, PollState
+from ktui.adapters.polling.probe_evidence import (
     Evidence,
     evidence_of,
     may_be_rejected_certificate,
     reaches_other_broker,
 )
-from ktui._adapters.polling.probe_limits import MIN_INTERVAL_S, ProbeLimit
-from ktui._adapters.polling.rest import SHARED_RESPONSE_S
+from ktui.adapters.polling.probe_limits import MIN_INTERVAL_S, ProbeLimit
+from ktui.adapters.polling.rest import SHARED_RESPONSE_S
 
 PERIOD_S: Final = 1.0
 ROUTINE_EVERY: Final = 3

@@ -7,7 +7,7 @@ from collections.abc import Callable
 from enum import StrEnum
 from typing import Final
 
-from ktui._adapters.cluster.topics import UNKNOWN_SETTINGS
+from ktui.adapters.cluster.topics import UNKNOWN_SETTINGS
 
 HEAD_START_S: Final = 1.0
 """The time allowed for finding a controller before brokers are polled for everything."""

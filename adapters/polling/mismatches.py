@@ -6,9 +6,9 @@ import asyncio
 import time
 from typing import Final
 
-from ktui._adapters.cluster.model import CLUSTER_MISMATCH
-from ktui._adapters.common.errors import FailureKind
-from ktui._adapters.polling.poller import QUICK_TIMEOUT_S, Poller, PollState
+from ktui.adapters.cluster.model import CLUSTER_MISMATCH
+from ktui.adapters.common.errors import FailureKind
+from ktui.adapters.polling.poller import QUICK_TIMEOUT_S, Poller, PollState
 
 PERIOD_S: Final = 1.0
 RECHECK_PERIOD_S: Final = 5.0

@@ -14,18 +14,18 @@ from itertools import chain, islice
 from math import inf
 from typing import Final
 
-from ktui._adapters.client.confirmation.comparison import Comparison
-from ktui._adapters.client.confirmation.model import BrokerView
-from ktui._adapters.client.connections.lane import Lane
-from ktui._adapters.client.connections.pool import BrokerPool
-from ktui._adapters.client.requests.metadata.named import read_named_metadata
-from ktui._adapters.cluster.model import ClusterSnapshot, Mode
-from ktui._adapters.cluster.partitions import partitions
-from ktui._adapters.cluster.topics import Topic, TopicMap
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.errors import AdapterError
-from ktui._adapters.polling.brokers import PROBE_TIMEOUT_S
-from ktui._adapters.polling.poller import QUICK_TIMEOUT_S, PollState
+from ktui.adapters.client.confirmation.comparison import Comparison
+from ktui.adapters.client.confirmation.model import BrokerView
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.requests.metadata.named import read_named_metadata
+from ktui.adapters.cluster.model import ClusterSnapshot, Mode
+from ktui.adapters.cluster.partitions import partitions
+from ktui.adapters.cluster.topics import Topic, TopicMap
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.polling.brokers import PROBE_TIMEOUT_S
+from ktui.adapters.polling.poller import QUICK_TIMEOUT_S, PollState
 
 CONFIRM_S: Final = 2.0
 """The time that an update gets to reach a broker. It normally takes milliseconds."""

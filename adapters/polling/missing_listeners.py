@@ -12,19 +12,19 @@ from contextlib import suppress
 from math import inf
 from typing import Final, NamedTuple
 
-from ktui._adapters.client.connections.blocking.classify import is_zookeeper_broker
-from ktui._adapters.client.connections.lane import Lane
-from ktui._adapters.client.requests.broker_configs import describe_broker_configs
-from ktui._adapters.client.requests.metadata.named import read_named_metadata
-from ktui._adapters.cluster.broker_shares import EMPTY_SHARE
-from ktui._adapters.cluster.model import MISSING_LISTENER, ClusterSnapshot, broker_location
-from ktui._adapters.cluster.partitions import Column, column, joined_columns, partitions
-from ktui._adapters.cluster.problems.quorum_replicas import is_fetching
-from ktui._adapters.cluster.replica_sets import lookup_replicas
-from ktui._adapters.cluster.topics import TopicMap
-from ktui._adapters.common.errors import AdapterError, NotSupportedError, RequestError
-from ktui._adapters.polling.missed_updates import CONFIRM_S
-from ktui._adapters.polling.poller import BEAT_S, QUICK_TIMEOUT_S, Poller, PollState
+from ktui.adapters.client.connections.blocking.classify import is_zookeeper_broker
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.requests.broker_configs import describe_broker_configs
+from ktui.adapters.client.requests.metadata.named import read_named_metadata
+from ktui.adapters.cluster.broker_shares import EMPTY_SHARE
+from ktui.adapters.cluster.model import MISSING_LISTENER, ClusterSnapshot, broker_location
+from ktui.adapters.cluster.partitions import Column, column, joined_columns, partitions
+from ktui.adapters.cluster.problems.quorum_replicas import is_fetching
+from ktui.adapters.cluster.replica_sets import lookup_replicas
+from ktui.adapters.cluster.topics import TopicMap
+from ktui.adapters.common.errors import AdapterError, NotSupportedError, RequestError
+from ktui.adapters.polling.missed_updates import CONFIRM_S
+from ktui.adapters.polling.poller import BEAT_S, QUICK_TIMEOUT_S, Poller, PollState
 
 _RECHECK_S: Final = 10.0
 _LISTENER_KEYS: Final = ("advertised.listeners", "listeners")

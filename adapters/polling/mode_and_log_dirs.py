@@ -11,27 +11,27 @@ from math import inf
 from time import monotonic
 from typing import Final
 
-from ktui._adapters.client.connections.lane import Lane
-from ktui._adapters.client.connections.link import Link
-from ktui._adapters.client.connections.response_times import timed
-from ktui._adapters.client.connections.timeouts import network_timeout
-from ktui._adapters.client.requests.api_versions import ApiVersions, api_versions, detect_mode
-from ktui._adapters.client.requests.cluster_id import brokers_named_at_verification
-from ktui._adapters.client.requests.log_dirs import describe_log_dirs
-from ktui._adapters.client.requests.reassignments import list_reassignments
-from ktui._adapters.cluster.events import ClusterIdentified, LogDirsObserved, MovingChanged, VersionsInferred
-from ktui._adapters.cluster.model import REASSIGNMENTS, VERSIONS, ClusterSnapshot, Mode, broker_location
-from ktui._adapters.cluster.stale_sizes import LOG_DIRS
-from ktui._adapters.common.errors import (
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.connections.response_times import timed
+from ktui.adapters.client.connections.timeouts import network_timeout
+from ktui.adapters.client.requests.api_versions import ApiVersions, api_versions, detect_mode
+from ktui.adapters.client.requests.cluster_id import brokers_named_at_verification
+from ktui.adapters.client.requests.log_dirs import describe_log_dirs
+from ktui.adapters.client.requests.reassignments import list_reassignments
+from ktui.adapters.cluster.events import ClusterIdentified, LogDirsObserved, MovingChanged, VersionsInferred
+from ktui.adapters.cluster.model import REASSIGNMENTS, VERSIONS, ClusterSnapshot, Mode, broker_location
+from ktui.adapters.cluster.stale_sizes import LOG_DIRS
+from ktui.adapters.common.errors import (
     AdapterError,
     AuthorizationError,
     ConnectError,
     FailureKind,
     NoResponseError,
 )
-from ktui._adapters.polling.poller import QUICK_TIMEOUT_S, Poller, PollState
-from ktui._adapters.polling.proxied_release import infer_broker_release
-from ktui._adapters.polling.releases import metadata_version_text
+from ktui.adapters.polling.poller import QUICK_TIMEOUT_S, Poller, PollState
+from ktui.adapters.polling.proxied_release import infer_broker_release
+from ktui.adapters.polling.releases import metadata_version_text
 
 REASSIGNMENTS_PERIOD_S: Final = 5.0
 _RESTING_REASSIGNMENTS_PERIOD_S: Final = 15.0

@@ -5,17 +5,17 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable
 from typing import Final
 
-from ktui._adapters.client.connections.codec import ApiKey, supports
-from ktui._adapters.client.connections.lane import Lane
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.client.requests.metadata.decoder import MetadataDecoder, run_steps
-from ktui._adapters.client.requests.metadata.request import RawMetadata, fetch_metadata
-from ktui._adapters.cluster.events import TopicsReplaced, TopicState
-from ktui._adapters.cluster.partitions import partitions
-from ktui._adapters.cluster.topic_names import topic_name_error
-from ktui._adapters.common.errors import AdapterError
-from ktui._adapters.polling.poller import PollState
-from ktui._adapters.polling.topics import OnNames, TopicsPoller
+from ktui.adapters.client.connections.codec import ApiKey, supports
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.requests.metadata.decoder import MetadataDecoder, run_steps
+from ktui.adapters.client.requests.metadata.request import RawMetadata, fetch_metadata
+from ktui.adapters.cluster.events import TopicsReplaced, TopicState
+from ktui.adapters.cluster.partitions import partitions
+from ktui.adapters.cluster.topic_names import topic_name_error
+from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.polling.poller import PollState
+from ktui.adapters.polling.topics import OnNames, TopicsPoller
 
 _SAFE_VERSION: Final = 4
 """The first Metadata version that can name a topic without creating it."""

@@ -12,23 +12,23 @@ from math import ceil, inf
 from time import monotonic
 from typing import Final
 
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.client.connections.gate.activity import Activity, Priority, automatic
-from ktui._adapters.client.connections.gate.budget import TrafficBudget
-from ktui._adapters.client.connections.gate.gate import gate_of
-from ktui._adapters.client.connections.lane import Lane
-from ktui._adapters.client.connections.lane_connection import LaneTraffic
-from ktui._adapters.client.connections.link import Link
-from ktui._adapters.client.connections.pool import BrokerPool
-from ktui._adapters.cluster.events import ClusterEvent, SourceName, SourceState, Stamp
-from ktui._adapters.cluster.model import Broker, BrokerState, Mode
-from ktui._adapters.cluster.source import EventSink
-from ktui._adapters.common.errors import AdapterError, FailureKind, NoResponseError
-from ktui._adapters.polling.log_coverage import LogCoverage
-from ktui._adapters.polling.scope import LIVE, Scope
-from ktui._frozen import mutable
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.connections.gate.activity import Activity, Priority, automatic
+from ktui.adapters.client.connections.gate.budget import TrafficBudget
+from ktui.adapters.client.connections.gate.gate import gate_of
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.connections.lane_connection import LaneTraffic
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.cluster.events import ClusterEvent, SourceName, SourceState, Stamp
+from ktui.adapters.cluster.model import Broker, BrokerState, Mode
+from ktui.adapters.cluster.source import EventSink
+from ktui.adapters.common.errors import AdapterError, FailureKind, NoResponseError
+from ktui.adapters.polling.log_coverage import LogCoverage
+from ktui.adapters.polling.scope import LIVE, Scope
+from ktui.frozen import mutable
 
-log = logging.getLogger("ktui.adapters.polling.poller")
+log = logging.getLogger(__name__)
 
 
 BEAT_S: Final = 1.0

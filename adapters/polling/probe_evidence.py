@@ -9,8 +9,8 @@ from __future__ import annotations
 from enum import Enum, auto
 from typing import Final
 
-from ktui._adapters.client.connections.pool import BrokerPool
-from ktui._adapters.common.errors import AdapterError, ConnectError, ConnectStep, FailureKind, NoResponseError
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.common.errors import AdapterError, ConnectError, ConnectStep, FailureKind, NoResponseError
 
 _MAX_WITNESSES: Final = 2
 

@@ -6,7 +6,7 @@ from dataclasses import field
 from math import inf
 from typing import Final
 
-from ktui._frozen import mutable
+from ktui.frozen import mutable
 
 MIN_INTERVAL_S: Final = 1.0
 _MAX_BACKOFF_S: Final = 120.0

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from ktui._adapters.client.requests.api_versions import METADATA_VERSION, ApiVersions
-from ktui._adapters.polling.releases import infer_release, metadata_version_text
+from ktui.adapters.client.requests.api_versions import METADATA_VERSION, ApiVersions
+from ktui.adapters.polling.releases import infer_release, metadata_version_text
 
 
 def infer_broker_release(versions: ApiVersions) -> str | None:

@@ -11,9 +11,9 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Final, NamedTuple
 
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.connections.link import VersionRange
-from ktui._adapters.cluster.compatible import KAFKA_COMPATIBLE
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.link import VersionRange
+from ktui.adapters.cluster.compatible import KAFKA_COMPATIBLE
 
 _VOTE: Final = 52
 """The API key of Vote, which only controllers serve."""

@@ -9,8 +9,8 @@ from __future__ import annotations
 
 from typing import Final
 
-from ktui._adapters.cluster.topic_names import OFFSETS_TOPIC
-from ktui._frozen import frozen
+from ktui.adapters.cluster.topic_names import OFFSETS_TOPIC
+from ktui.frozen import frozen
 
 
 @frozen

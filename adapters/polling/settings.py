@@ -14,17 +14,17 @@ from itertools import chain, cycle, islice
 from math import ceil
 from typing import Final
 
-from ktui._adapters.client.connections.blocking.classify import is_zookeeper_broker
-from ktui._adapters.client.connections.lane import Lane
-from ktui._adapters.client.connections.link import Link
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.client.protocol.topic_settings import TOPIC_NAMES
-from ktui._adapters.client.requests.topic_settings import fetch_topic_settings
-from ktui._adapters.cluster.compatible import NOT_REPORTED
-from ktui._adapters.cluster.events import SettingsChanged
-from ktui._adapters.cluster.min_isr import min_isr_strictness
-from ktui._adapters.cluster.model import MIN_ISR, Mode
-from ktui._adapters.common.errors import (
+from ktui.adapters.client.connections.blocking.classify import is_zookeeper_broker
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.protocol.topic_settings import TOPIC_NAMES
+from ktui.adapters.client.requests.topic_settings import fetch_topic_settings
+from ktui.adapters.cluster.compatible import NOT_REPORTED
+from ktui.adapters.cluster.events import SettingsChanged
+from ktui.adapters.cluster.min_isr import min_isr_strictness
+from ktui.adapters.cluster.model import MIN_ISR, Mode
+from ktui.adapters.common.errors import (
     AdapterError,
     AuthorizationError,
     FailureKind,
@@ -32,7 +32,7 @@ from ktui._adapters.common.errors import (
     RequestError,
     RequestWithheldError,
 )
-from ktui._adapters.polling.poller import Poller, PollState
+from ktui.adapters.polling.poller import Poller, PollState
 
 PERIOD_S: Final = 1.0
 REFRESH_INTERVAL_S: Final = 600.0

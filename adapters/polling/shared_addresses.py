@@ -12,14 +12,14 @@ from collections.abc import Mapping, Sequence
 from math import inf
 from typing import Final, NamedTuple
 
-from ktui._adapters.client.connections.lane import Lane
-from ktui._adapters.client.connections.pool import BrokerPool
-from ktui._adapters.client.wrong_addresses import leads_to
-from ktui._adapters.cluster.model import SHARED_ADDRESS
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.errors import AdapterError
-from ktui._adapters.common.formats import name_brokers
-from ktui._adapters.polling.poller import QUICK_TIMEOUT_S, Poller, PollState
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.wrong_addresses import leads_to
+from ktui.adapters.cluster.model import SHARED_ADDRESS
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.common.formats import name_brokers
+from ktui.adapters.polling.poller import QUICK_TIMEOUT_S, Poller, PollState
 
 _PERIOD_S: Final = 2.0
 _RECHECK_S: Final = 60.0

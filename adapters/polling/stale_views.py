@@ -11,17 +11,17 @@ from collections.abc import Callable, Collection
 from itertools import count
 from typing import Final
 
-from ktui._adapters.client.confirmation.comparison import Comparison
-from ktui._adapters.client.confirmation.confirm import MetadataCheck
-from ktui._adapters.client.confirmation.model import BrokerView, Confirmation
-from ktui._adapters.cluster.model import CUT_OFF_FAULT, HUNG, BrokerState, ClusterSnapshot, Mode
-from ktui._adapters.cluster.problems.node_states import cut_off_since
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.errors import AdapterError
-from ktui._adapters.polling.cut_off import CutOffPoller
-from ktui._adapters.polling.hung_brokers import report_hung_brokers
-from ktui._adapters.polling.missed_updates import MissedUpdates, read_view
-from ktui._adapters.polling.poller import BEAT_S, QUICK_TIMEOUT_S, Poller, PollState
+from ktui.adapters.client.confirmation.comparison import Comparison
+from ktui.adapters.client.confirmation.confirm import MetadataCheck
+from ktui.adapters.client.confirmation.model import BrokerView, Confirmation
+from ktui.adapters.cluster.model import CUT_OFF_FAULT, HUNG, BrokerState, ClusterSnapshot, Mode
+from ktui.adapters.cluster.problems.node_states import cut_off_since
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.polling.cut_off import CutOffPoller
+from ktui.adapters.polling.hung_brokers import report_hung_brokers
+from ktui.adapters.polling.missed_updates import MissedUpdates, read_view
+from ktui.adapters.polling.poller import BEAT_S, QUICK_TIMEOUT_S, Poller, PollState
 
 _PERIOD_S: Final = 5.0
 _SETTLE_S: Final = 0.5

@@ -9,19 +9,19 @@ import asyncio
 from collections.abc import Callable, Collection, Sequence
 from typing import Final
 
-from ktui._adapters.client.connections.lane import Lane
-from ktui._adapters.client.requests.broker_configs import describe_broker_configs
-from ktui._adapters.client.requests.config_values import ConfigSource
-from ktui._adapters.client.requests.topic_configs import TOPICS_PER_REQUEST, describe_topic_configs
-from ktui._adapters.cluster.model import THROTTLE, broker_location
-from ktui._adapters.common.errors import (
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.requests.broker_configs import describe_broker_configs
+from ktui.adapters.client.requests.config_values import ConfigSource
+from ktui.adapters.client.requests.topic_configs import TOPICS_PER_REQUEST, describe_topic_configs
+from ktui.adapters.cluster.model import THROTTLE, broker_location
+from ktui.adapters.common.errors import (
     AdapterError,
     ConnectError,
     FailureKind,
     NoResponseError,
     RequestError,
 )
-from ktui._adapters.polling.poller import Poller, PollState
+from ktui.adapters.polling.poller import Poller, PollState
 
 PERIOD_S: Final = 60.0
 RETRY_INTERVAL_S: Final = 5.0

@@ -8,16 +8,16 @@ from collections.abc import Mapping, Sequence
 from dataclasses import field
 from typing import Final
 
-from ktui._adapters.client.client import KafkaClient, LinkPool, known_values
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.leaders import LeaderMap, leader_text
-from ktui._adapters.client.requests.config_values import ConfigSource, ConfigValue
-from ktui._adapters.client.requests.topic_partitions import describe_partitions_by_topic
-from ktui._adapters.client.types import OffsetRange, TopicPartition
-from ktui._adapters.cluster.model import ReadFailure
-from ktui._adapters.cluster.topics import Topic
-from ktui._adapters.common.errors import AdapterError, NotSupportedError, ProtocolError
-from ktui._frozen import frozen
+from ktui.adapters.client.client import KafkaClient, LinkPool, known_values
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.leaders import LeaderMap, leader_text
+from ktui.adapters.client.requests.config_values import ConfigSource, ConfigValue
+from ktui.adapters.client.requests.topic_partitions import describe_partitions_by_topic
+from ktui.adapters.client.types import OffsetRange, TopicPartition
+from ktui.adapters.cluster.model import ReadFailure
+from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.common.errors import AdapterError, NotSupportedError, ProtocolError
+from ktui.frozen import frozen
 
 _TOPICS_PER_REQUEST: Final = 100
 """A topic has about 2 kB of configs."""

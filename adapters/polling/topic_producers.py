@@ -10,29 +10,29 @@ import time
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import field
 
-from ktui._adapters.client.client import KafkaClient, LinkPool, known_values
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.leaders import LeaderMap, leader_text
-from ktui._adapters.client.requests.describe_producers import ActiveProducer
-from ktui._adapters.client.requests.transactions import Transaction
-from ktui._adapters.cluster.model import ReadFailure
-from ktui._adapters.cluster.partitions import NO_LEADER
-from ktui._adapters.cluster.topics import Topic
-from ktui._adapters.common.errors import NotSupportedError
-from ktui._adapters.transactions.diagnosis import (
+from ktui.adapters.client.client import KafkaClient, LinkPool, known_values
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.leaders import LeaderMap, leader_text
+from ktui.adapters.client.requests.describe_producers import ActiveProducer
+from ktui.adapters.client.requests.transactions import Transaction
+from ktui.adapters.cluster.model import ReadFailure
+from ktui.adapters.cluster.partitions import NO_LEADER
+from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.common.errors import NotSupportedError
+from ktui.adapters.transactions.diagnosis import (
     Diagnosis,
     PartitionProducer,
     describe_leader_producers,
     diagnose,
 )
-from ktui._adapters.transactions.examination import coordinator_links
-from ktui._adapters.transactions.verdict import (
+from ktui.adapters.transactions.examination import coordinator_links
+from ktui.adapters.transactions.verdict import (
     MOST_SERIOUS_FIRST,
     NO_VERDICT,
     TransactionStatus,
     TransactionVerdict,
 )
-from ktui._frozen import frozen
+from ktui.frozen import frozen
 
 
 @frozen

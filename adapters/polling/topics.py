@@ -11,29 +11,29 @@ from functools import lru_cache
 from math import inf
 from typing import Final
 
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.connections.gate.denials import Denials
-from ktui._adapters.client.connections.lane import Lane
-from ktui._adapters.client.protocol.error_codes import describe_error_code, error_for_code
-from ktui._adapters.client.requests.metadata.decoder import (
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.gate.denials import Denials
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.protocol.error_codes import describe_error_code, error_for_code
+from ktui.adapters.client.requests.metadata.decoder import (
     MetadataDecoder,
     WholeMetadata,
     run_steps,
     strip_metadata_header,
 )
-from ktui._adapters.client.requests.metadata.header import MetadataHeader
-from ktui._adapters.client.requests.metadata.missing import MissingNames
-from ktui._adapters.client.requests.metadata.request import RawMetadata, fetch_metadata
-from ktui._adapters.cluster.events import HealthHint, TopicsReplaced, TopicState
-from ktui._adapters.cluster.model import HIDDEN_TOPICS, NO_TOPICS_RETURNED
-from ktui._adapters.cluster.partitions import NO_LEADER, Column, column, raw_column
-from ktui._adapters.cluster.replica_sets import lookup_replicas
-from ktui._adapters.common.errors import AdapterError, NoResponseError, NotSupportedError
-from ktui._adapters.common.formats import and_more
-from ktui._adapters.polling.head_start import FIRST_METADATA_TIMEOUT_S
-from ktui._adapters.polling.hidden_topics import HiddenTopics
-from ktui._adapters.polling.poller import QUICK_TIMEOUT_S, Poller, PollState
-from ktui._adapters.polling.rest import REST_AFTER_S, REST_PERIOD_S, SHARED_RESPONSE_S
+from ktui.adapters.client.requests.metadata.header import MetadataHeader
+from ktui.adapters.client.requests.metadata.missing import MissingNames
+from ktui.adapters.client.requests.metadata.request import RawMetadata, fetch_metadata
+from ktui.adapters.cluster.events import HealthHint, TopicsReplaced, TopicState
+from ktui.adapters.cluster.model import HIDDEN_TOPICS, NO_TOPICS_RETURNED
+from ktui.adapters.cluster.partitions import NO_LEADER, Column, column, raw_column
+from ktui.adapters.cluster.replica_sets import lookup_replicas
+from ktui.adapters.common.errors import AdapterError, NoResponseError, NotSupportedError
+from ktui.adapters.common.formats import and_more
+from ktui.adapters.polling.head_start import FIRST_METADATA_TIMEOUT_S
+from ktui.adapters.polling.hidden_topics import HiddenTopics
+from ktui.adapters.polling.poller import QUICK_TIMEOUT_S, Poller, PollState
+from ktui.adapters.polling.rest import REST_AFTER_S, REST_PERIOD_S, SHARED_RESPONSE_S
 
 PERIOD_S: Final = 1.0
 BYTES_PER_S: Final = 1_000_000

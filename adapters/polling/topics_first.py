@@ -9,8 +9,8 @@ from collections.abc import Collection
 from contextlib import suppress
 from typing import Final
 
-from ktui._adapters.client.connections.timeouts import network_timeout
-from ktui._adapters.polling.poller import Poller, PollState
+from ktui.adapters.client.connections.timeouts import network_timeout
+from ktui.adapters.polling.poller import Poller, PollState
 
 _MAX_WAIT_S: Final = 5.0
 _MAX_FENCED_WAIT_S: Final = 1.0

@@ -6,11 +6,11 @@ import time
 from itertools import islice
 from typing import Final
 
-from ktui._adapters.client.client import KafkaClient, LinkPool, known_values
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.leaders import LeaderMap
-from ktui._adapters.client.requests.describe_producers import describe_producers
-from ktui._adapters.cluster.topics import Topic
+from ktui.adapters.client.client import KafkaClient, LinkPool, known_values
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.leaders import LeaderMap
+from ktui.adapters.client.requests.describe_producers import describe_producers
+from ktui.adapters.cluster.topics import Topic
 
 _SAMPLED_PARTITIONS: Final = 3
 """The number of partitions to check. A few suffice, because most producers write to the whole topic."""

@@ -9,11 +9,11 @@ import time
 from math import inf
 from typing import Final
 
-from ktui._adapters.client.wrong_addresses import describe_wrong_address, find_reached_broker
-from ktui._adapters.cluster.model import WRONG_ADDRESS, broker_location
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.errors import AdapterError
-from ktui._adapters.polling.poller import Poller, PollState
+from ktui.adapters.client.wrong_addresses import describe_wrong_address, find_reached_broker
+from ktui.adapters.cluster.model import WRONG_ADDRESS, broker_location
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.polling.poller import Poller, PollState
 
 RECHECK_S: Final = 60.0
 """The time between two tests of an address. A broker logs each request that was meant for another."""

@@ -12,21 +12,21 @@ from collections.abc import Awaitable, Callable, Sequence
 from itertools import islice
 from typing import Final
 
-from ktui._adapters.client.connections.blocking.classify import is_zookeeper_broker
-from ktui._adapters.client.connections.blocking.guard import (
+from ktui.adapters.client.connections.blocking.classify import is_zookeeper_broker
+from ktui.adapters.client.connections.blocking.guard import (
     ReadRegistrations,
     Registrations,
     unanswered_brokers,
 )
-from ktui._adapters.client.connections.blocking.persistence import has_persistent_state
-from ktui._adapters.client.connections.blocking.policy import BlockingPolicy
-from ktui._adapters.client.connections.lane import Lane
-from ktui._adapters.client.connections.link import Link
-from ktui._adapters.client.connections.pool import BrokerPool
-from ktui._adapters.client.requests.broker_configs import describe_broker_configs
-from ktui._adapters.client.requests.config_reader import from_broker
-from ktui._adapters.client.requests.topic_settings import fetch_topic_settings
-from ktui._adapters.cluster.model import (
+from ktui.adapters.client.connections.blocking.persistence import has_persistent_state
+from ktui.adapters.client.connections.blocking.policy import BlockingPolicy
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.requests.broker_configs import describe_broker_configs
+from ktui.adapters.client.requests.config_reader import from_broker
+from ktui.adapters.client.requests.topic_settings import fetch_topic_settings
+from ktui.adapters.cluster.model import (
     CUT_OFF_FAULT,
     MIN_ISR,
     ROUTE_UNCHECKED,
@@ -35,14 +35,14 @@ from ktui._adapters.cluster.model import (
     ClusterSnapshot,
     Mode,
 )
-from ktui._adapters.common.errors import (
+from ktui.adapters.common.errors import (
     AdapterError,
     FailureKind,
     NoResponseError,
     RequestWithheldError,
 )
-from ktui._adapters.polling.missed_updates import read_view
-from ktui._adapters.polling.poller import QUICK_TIMEOUT_S, Poller, PollState
+from ktui.adapters.polling.missed_updates import read_view
+from ktui.adapters.polling.poller import QUICK_TIMEOUT_S, Poller, PollState
 
 _PERIOD_S: Final = 1.0
 _RECHECK_S: Final = 5.0

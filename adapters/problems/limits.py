@@ -6,8 +6,8 @@ from collections.abc import Iterable
 from fnmatch import fnmatchcase
 from typing import Final
 
-from ktui._adapters.problems.model import Problem, ProblemKind
-from ktui._frozen import frozen
+from ktui.adapters.problems.model import Problem, ProblemKind
+from ktui.frozen import frozen
 
 LAG_KINDS: Final = frozenset(
     {ProblemKind.GROUP_STUCK, ProblemKind.GROUP_BEHIND, ProblemKind.OPEN_TRANSACTION}

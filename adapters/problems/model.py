@@ -6,8 +6,8 @@ from dataclasses import field
 from enum import StrEnum
 from typing import Final
 
-from ktui._adapters.common.errors import FailureKind
-from ktui._frozen import frozen
+from ktui.adapters.common.errors import FailureKind
+from ktui.frozen import frozen
 
 
 class Severity(StrEnum):

@@ -6,7 +6,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 from typing import Final, TypeAlias
 
-from ktui._adapters.problems.model import (
+from ktui.adapters.problems.model import (
     CONTROL_PLANE_KINDS,
     Problem,
     ProblemKind,

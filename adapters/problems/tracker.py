@@ -8,9 +8,9 @@ from functools import cached_property
 from math import inf
 from typing import Final
 
-from ktui._adapters.problems.model import CONTROL_PLANE_KINDS, Problem, ProblemKind, Severity, SuggestedAction
-from ktui._adapters.problems.recovery import with_prerequisites
-from ktui._frozen import frozen
+from ktui.adapters.problems.model import CONTROL_PLANE_KINDS, Problem, ProblemKind, Severity, SuggestedAction
+from ktui.adapters.problems.recovery import with_prerequisites
+from ktui.frozen import frozen
 
 _SEVERITY_RANK: Final = {severity: rank for rank, severity in enumerate(Severity)}
 _KIND_RANK: Final = {kind: rank for rank, kind in enumerate(ProblemKind)}

@@ -6,9 +6,9 @@ from collections.abc import Generator, Sequence
 from heapq import nlargest
 from typing import Final, NamedTuple
 
-from ktui._adapters.rates.frames import RateFrame, packed_mean, unpack_rate
-from ktui._adapters.rates.snapshot import RatesSnapshot
-from ktui._lower_bound import LowerBound
+from ktui.adapters.rates.frames import RateFrame, packed_mean, unpack_rate
+from ktui.adapters.rates.snapshot import RatesSnapshot
+from ktui.lower_bound import LowerBound
 
 RECENT_S: Final = 40
 """How long a topic that has stopped is still listed, which is enough for its stop to be marked."""

@@ -12,8 +12,8 @@ from itertools import groupby, pairwise
 from statistics import median
 from typing import Final, Literal, NamedTuple
 
-from ktui._adapters.rates.chance import RUN, are_apart, dispersion, runs_of, strays, surprise
-from ktui._adapters.rates.periods import FRAME_S, Period, in_frames, merged, total_records, total_seconds
+from ktui.adapters.rates.chance import RUN, are_apart, dispersion, runs_of, strays, surprise
+from ktui.adapters.rates.periods import FRAME_S, Period, in_frames, merged, total_records, total_seconds
 
 BEYOND_CHANCE_RECORDS: Final = 20
 """Random traffic never lacks this many records in a row. It is also the `surprise` that a change must reach."""

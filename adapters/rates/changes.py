@@ -7,12 +7,12 @@ from heapq import nlargest, nsmallest
 from math import inf, sqrt
 from typing import Final
 
-from ktui._adapters.common.steps import Steps
-from ktui._adapters.rates.activity import MAX_CHANGES
-from ktui._adapters.rates.chance import are_apart, surprise
-from ktui._adapters.rates.change_rule import BEYOND_CHANCE_RECORDS, BLOCK_S, TrafficChange, find_change
-from ktui._adapters.rates.periods import FRAME_S
-from ktui._adapters.rates.snapshot import RatesSnapshot
+from ktui.adapters.common.steps import Steps
+from ktui.adapters.rates.activity import MAX_CHANGES
+from ktui.adapters.rates.chance import are_apart, surprise
+from ktui.adapters.rates.change_rule import BEYOND_CHANCE_RECORDS, BLOCK_S, TrafficChange, find_change
+from ktui.adapters.rates.periods import FRAME_S
+from ktui.adapters.rates.snapshot import RatesSnapshot
 
 SHOWN_S: Final = 900
 STOP_SHOWN_S: Final = 86_400

@@ -6,9 +6,9 @@ from collections.abc import Iterable, Mapping
 from dataclasses import field
 from typing import Final
 
-from ktui._adapters.rates.request_counters import RequestCounters
-from ktui._adapters.rates.sleep import SleepDetector
-from ktui._frozen import frozen
+from ktui.adapters.rates.request_counters import RequestCounters
+from ktui.adapters.rates.sleep import SleepDetector
+from ktui.frozen import frozen
 
 MAX_AGE_S: Final = 20.0
 """The age after which rates are no longer used, unless their endpoint is scraped less often."""

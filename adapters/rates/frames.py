@@ -13,9 +13,9 @@ from collections.abc import Sequence
 from math import ceil, isnan, nan
 from typing import Final, NamedTuple
 
-from ktui._adapters.common.steps import Steps
-from ktui._frozen import frozen
-from ktui._lower_bound import LowerBound
+from ktui.adapters.common.steps import Steps
+from ktui.frozen import frozen
+from ktui.lower_bound import LowerBound
 
 SLOTS_PER_STEP: Final = 2_000
 """The number of slots processed before yielding to the event loop."""

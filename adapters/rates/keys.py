@@ -5,7 +5,7 @@ from __future__ import annotations
 from enum import Enum, StrEnum
 from typing import Final, NamedTuple
 
-from ktui._frozen import frozen
+from ktui.frozen import frozen
 
 
 class ClusterKey(Enum):

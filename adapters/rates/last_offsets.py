@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Final
 
-from ktui._frozen import frozen
+from ktui.frozen import frozen
 
 if TYPE_CHECKING:
-    from ktui._adapters.client.types import TopicDescription
+    from ktui.adapters.client.types import TopicDescription
 
 _MAX_EPOCHS_SINCE_SAMPLE: Final = 2
 """Going offline, an unclean election and going offline again take three leader epochs."""

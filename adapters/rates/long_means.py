@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Final
 
-from ktui._adapters.rates.frames import TIERS, RateFrame
-from ktui._adapters.rates.snapshot import RatesSnapshot
+from ktui.adapters.rates.frames import TIERS, RateFrame
+from ktui.adapters.rates.snapshot import RatesSnapshot
 
 _WINDOW_S: Final = 300
 _MIN_COARSE_FRAMES: Final = 6

@@ -14,8 +14,8 @@ from dataclasses import dataclass, field
 from math import isfinite
 from typing import Any, Final
 
-from ktui._adapters.rates.exact import MAX_IDLE_RATIO, BrokerCounters
-from ktui._adapters.rates.request_counters import (
+from ktui.adapters.rates.exact import MAX_IDLE_RATIO, BrokerCounters
+from ktui.adapters.rates.request_counters import (
     CONTROL_PLANE,
     JOLOKIA_READS,
     RequestCounters,

@@ -8,8 +8,8 @@ from collections.abc import Iterable, Mapping, Sequence
 from math import inf, nan
 from typing import Final
 
-from ktui._adapters.rates.frames import RateFrame
-from ktui._adapters.rates.tracker import TopicRateTracker
+from ktui.adapters.rates.frames import RateFrame
+from ktui.adapters.rates.tracker import TopicRateTracker
 
 MAX_HISTORY_PARTITIONS: Final = 5_000
 MAX_FRAMES: Final = 300

@@ -12,9 +12,9 @@ from collections.abc import Iterable, Mapping
 from statistics import median
 from typing import Final
 
-from ktui._adapters.common.steps import Steps
-from ktui._adapters.rates.topic_values import TopicValues
-from ktui._adapters.rates.tracker import TopicRateTracker
+from ktui.adapters.common.steps import Steps
+from ktui.adapters.rates.topic_values import TopicValues
+from ktui.adapters.rates.tracker import TopicRateTracker
 
 SAMPLES: Final = 5
 OUTLIER_RATIO: Final = 0.5

@@ -9,7 +9,7 @@ from dataclasses import field
 from enum import StrEnum
 from typing import Final
 
-from ktui._frozen import mutable
+from ktui.frozen import mutable
 
 Sample = tuple[str, Mapping[str, str], float]
 """A metric's name, labels and value."""

@@ -7,9 +7,9 @@ from collections.abc import Collection, Mapping, Sequence
 from math import nan
 from typing import Final, Generic, NamedTuple, TypeVar
 
-from ktui._adapters.common.steps import Steps
-from ktui._adapters.rates.frames import TIERS, FrameHistory, HistoryTier, RateFrame, unpack_rate
-from ktui._lower_bound import LowerBound
+from ktui.adapters.common.steps import Steps
+from ktui.adapters.rates.frames import TIERS, FrameHistory, HistoryTier, RateFrame, unpack_rate
+from ktui.lower_bound import LowerBound
 
 K = TypeVar("K")
 NO_VALUE: Final = nan

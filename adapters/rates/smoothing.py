@@ -14,8 +14,8 @@ from math import inf
 from operator import not_, sub
 from typing import Final
 
-from ktui._adapters.rates.chance import RUN, are_apart, dispersion, runs_of, strays, surprise
-from ktui._adapters.rates.frames import pack_lower_bound
+from ktui.adapters.rates.chance import RUN, are_apart, dispersion, runs_of, strays, surprise
+from ktui.adapters.rates.frames import pack_lower_bound
 
 WINDOW_S: Final = 60.0
 _SLACK_S: Final = 0.5

@@ -11,11 +11,11 @@ from heapq import nlargest
 from math import inf
 from typing import Final, NamedTuple
 
-from ktui._adapters.rates.activity import ActivityChange
-from ktui._adapters.rates.change_rule import TrafficChange
-from ktui._adapters.rates.exact import BrokerRates
-from ktui._adapters.rates.frames import TIERS, RateFrame, unpack_rate
-from ktui._adapters.rates.keys import (
+from ktui.adapters.rates.activity import ActivityChange
+from ktui.adapters.rates.change_rule import TrafficChange
+from ktui.adapters.rates.exact import BrokerRates
+from ktui.adapters.rates.frames import TIERS, RateFrame, unpack_rate
+from ktui.adapters.rates.keys import (
     CLUSTER,
     BytesRate,
     ClusterKey,
@@ -23,13 +23,13 @@ from ktui._adapters.rates.keys import (
     RateMethod,
     UnmeasuredPartitions,
 )
-from ktui._adapters.rates.meter import OwnTraffic
-from ktui._adapters.rates.past.model import BACKFILL_MS, PastTraffic
-from ktui._adapters.rates.periods import Period
-from ktui._adapters.rates.series import SeriesSnapshot
-from ktui._adapters.rates.sleep import MIN_DRIFT_S
-from ktui._adapters.rates.smoothing import WINDOW_S, SmoothedRate
-from ktui._lower_bound import LowerBound, derived_from
+from ktui.adapters.rates.meter import OwnTraffic
+from ktui.adapters.rates.past.model import BACKFILL_MS, PastTraffic
+from ktui.adapters.rates.periods import Period
+from ktui.adapters.rates.series import SeriesSnapshot
+from ktui.adapters.rates.sleep import MIN_DRIFT_S
+from ktui.adapters.rates.smoothing import WINDOW_S, SmoothedRate
+from ktui.lower_bound import LowerBound, derived_from
 
 SMOOTHING_FRAMES: Final = round(WINDOW_S / TIERS[0].step_s)
 CACHED_BUSIEST: Final = 100

@@ -8,20 +8,20 @@ from __future__ import annotations
 from collections.abc import Callable, Collection, Iterable, Mapping, Sequence, Set
 from typing import Final
 
-from ktui._adapters.cluster.topic_names import KAFKA_TOPICS
-from ktui._adapters.common.steps import Steps
-from ktui._adapters.rates.changes import CHECK_INTERVAL_S, ChangeFinder
-from ktui._adapters.rates.exact import ExactRates
-from ktui._adapters.rates.frames import TIERS, HistoryTier, pack_lower_bound, tier_limits
-from ktui._adapters.rates.meter import OwnTraffic
-from ktui._adapters.rates.partition_history import PartitionHistory
-from ktui._adapters.rates.record_sizes import RecordSizes
-from ktui._adapters.rates.series import NO_VALUE, KeyedSeries
-from ktui._adapters.rates.snapshot import RatesSnapshot
-from ktui._adapters.rates.topic_values import TopicValues
-from ktui._adapters.rates.totals import MAX_MISSED_SAMPLES, RateTotals, TickSums
-from ktui._adapters.rates.tracker import TopicRateTracker
-from ktui._frozen import frozen
+from ktui.adapters.cluster.topic_names import KAFKA_TOPICS
+from ktui.adapters.common.steps import Steps
+from ktui.adapters.rates.changes import CHECK_INTERVAL_S, ChangeFinder
+from ktui.adapters.rates.exact import ExactRates
+from ktui.adapters.rates.frames import TIERS, HistoryTier, pack_lower_bound, tier_limits
+from ktui.adapters.rates.meter import OwnTraffic
+from ktui.adapters.rates.partition_history import PartitionHistory
+from ktui.adapters.rates.record_sizes import RecordSizes
+from ktui.adapters.rates.series import NO_VALUE, KeyedSeries
+from ktui.adapters.rates.snapshot import RatesSnapshot
+from ktui.adapters.rates.topic_values import TopicValues
+from ktui.adapters.rates.totals import MAX_MISSED_SAMPLES, RateTotals, TickSums
+from ktui.adapters.rates.tracker import TopicRateTracker
+from ktui.frozen import frozen
 
 MEMORY_BYTES: Final = 32_000_000
 TOPICS_PER_STEP: Final = 500

@@ -6,12 +6,12 @@ from collections.abc import Iterable, Mapping, Sequence
 from math import nan
 from typing import Final
 
-from ktui._adapters.rates.frames import pack_lower_bound
-from ktui._adapters.rates.keys import CLUSTER, ClusterKey, UnmeasuredPartitions
-from ktui._adapters.rates.record_sizes import RecordSizes
-from ktui._adapters.rates.series import KeyedSeries
-from ktui._adapters.rates.smoothing import SmoothedRate
-from ktui._adapters.rates.tracker import TopicRateTracker
+from ktui.adapters.rates.frames import pack_lower_bound
+from ktui.adapters.rates.keys import CLUSTER, ClusterKey, UnmeasuredPartitions
+from ktui.adapters.rates.record_sizes import RecordSizes
+from ktui.adapters.rates.series import KeyedSeries
+from ktui.adapters.rates.smoothing import SmoothedRate
+from ktui.adapters.rates.tracker import TopicRateTracker
 
 MAX_MISSED_SAMPLES: Final = 2
 """The number of consecutive missed samples after which a displayed rate becomes a lower bound or unknown."""

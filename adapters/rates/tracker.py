@@ -7,11 +7,11 @@ from collections.abc import Sequence
 from math import inf, nan
 from typing import Final
 
-from ktui._adapters.cluster.partitions import Column, column, partitions_by_leader
-from ktui._adapters.cluster.topics import Topic
-from ktui._adapters.rates.activity import TopicActivity
-from ktui._adapters.rates.last_offsets import LastEndOffsets
-from ktui._adapters.rates.smoothing import SmoothedRate
+from ktui.adapters.cluster.partitions import Column, column, partitions_by_leader
+from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.rates.activity import TopicActivity
+from ktui.adapters.rates.last_offsets import LastEndOffsets
+from ktui.adapters.rates.smoothing import SmoothedRate
 
 UNKNOWN: Final = -1
 NEVER: Final = -inf

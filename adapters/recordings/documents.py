@@ -6,17 +6,17 @@ from collections.abc import Iterator, Sequence
 from dataclasses import field, replace
 from typing import Any
 
-from ktui._adapters.cluster.events import ClusterEvent
-from ktui._adapters.cluster.reducer_checkpoint import ReducerCheckpoint
-from ktui._adapters.common.errors import ProtocolError
-from ktui._adapters.rates.snapshot import EMPTY_RATES, RatesSnapshot
-from ktui._adapters.recordings.derived.codec import DerivedState, DerivedStateWriter
-from ktui._adapters.recordings.event_codec import decode_event, encode_event
-from ktui._adapters.recordings.json_codec import from_plain, to_plain
-from ktui._adapters.recordings.payload import Blobs, pack_payload, unpack_payload
-from ktui._adapters.recordings.rates_codec import apply_rates_delta, decode_rates, encode_rates
-from ktui._adapters.recordings.rates_state import RatesState
-from ktui._frozen import frozen
+from ktui.adapters.cluster.events import ClusterEvent
+from ktui.adapters.cluster.reducer_checkpoint import ReducerCheckpoint
+from ktui.adapters.common.errors import ProtocolError
+from ktui.adapters.rates.snapshot import EMPTY_RATES, RatesSnapshot
+from ktui.adapters.recordings.derived.codec import DerivedState, DerivedStateWriter
+from ktui.adapters.recordings.event_codec import decode_event, encode_event
+from ktui.adapters.recordings.json_codec import from_plain, to_plain
+from ktui.adapters.recordings.payload import Blobs, pack_payload, unpack_payload
+from ktui.adapters.recordings.rates_codec import apply_rates_delta, decode_rates, encode_rates
+from ktui.adapters.recordings.rates_state import RatesState
+from ktui.frozen import frozen
 
 
 @frozen

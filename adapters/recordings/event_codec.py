@@ -10,7 +10,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from typing import Any, Final
 
-from ktui._adapters.cluster.events import (
+from ktui.adapters.cluster.events import (
     SENSITIVE,
     ClusterEvent,
     ConfigsChanged,
@@ -20,12 +20,12 @@ from ktui._adapters.cluster.events import (
     TopicsReplaced,
     TopicState,
 )
-from ktui._adapters.cluster.topics import TopicSettings
-from ktui._adapters.common.errors import ProtocolError
-from ktui._adapters.recordings.json_codec import from_plain, to_plain
-from ktui._adapters.recordings.payload import Blobs
-from ktui._adapters.recordings.stored_names import EVENT_CLASSES, STORED_NAMES
-from ktui._adapters.recordings.tables import (
+from ktui.adapters.cluster.topics import TopicSettings
+from ktui.adapters.common.errors import ProtocolError
+from ktui.adapters.recordings.json_codec import from_plain, to_plain
+from ktui.adapters.recordings.payload import Blobs
+from ktui.adapters.recordings.stored_names import EVENT_CLASSES, STORED_NAMES
+from ktui.adapters.recordings.tables import (
     PortableTables,
     from_little_endian,
     from_portable,

@@ -27,8 +27,8 @@ import zlib
 from enum import IntEnum
 from typing import Final
 
-from ktui._adapters.common.errors import ConfigError
-from ktui._frozen import frozen
+from ktui.adapters.common.errors import ConfigError
+from ktui.frozen import frozen
 
 Buffer = bytes | mmap.mmap
 MAGIC: Final = b"\x89KTUI\r\n\x1a"

@@ -8,9 +8,9 @@ import shlex
 from pathlib import Path
 from typing import Final
 
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.common.suggestions import unbroken
-from ktui._adapters.recordings.frames import (
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.common.suggestions import unbroken
+from ktui.adapters.recordings.frames import (
     FILE_HEADER_BYTES,
     FRAME_HEADER_BYTES,
     MARKER,
@@ -21,7 +21,7 @@ from ktui._adapters.recordings.frames import (
     parse_frame_header,
     read_payload,
 )
-from ktui._frozen import frozen
+from ktui.frozen import frozen
 
 EMPTY: Final = b""
 

@@ -23,24 +23,24 @@ from datetime import UTC, datetime
 from pathlib import Path
 from typing import Final, NamedTuple
 
-from ktui._adapters.client.batches.record_batch import RecordBatch
-from ktui._adapters.cluster.events import ClusterIdentified, Gap, SourceName, SourceState, Stamp
-from ktui._adapters.cluster.reducer_checkpoint import ReducerCheckpoint
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.common.java_properties import read_properties
-from ktui._adapters.common.steps import run_steps_sync
-from ktui._adapters.metadata_log.decoding.batches import CorruptLogBatchError
-from ktui._adapters.metadata_log.decoding.reader import (
+from ktui.adapters.client.batches.record_batch import RecordBatch
+from ktui.adapters.cluster.events import ClusterIdentified, Gap, SourceName, SourceState, Stamp
+from ktui.adapters.cluster.reducer_checkpoint import ReducerCheckpoint
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.common.java_properties import read_properties
+from ktui.adapters.common.steps import run_steps_sync
+from ktui.adapters.metadata_log.decoding.batches import CorruptLogBatchError
+from ktui.adapters.metadata_log.decoding.reader import (
     SnapshotReader,
     TornWriteError,
     iter_segment,
     missing_offsets_error,
     verified_parts,
 )
-from ktui._adapters.metadata_log.image import MetadataImage
-from ktui._adapters.recordings.documents import ChapterState, DataLossStep, EventsStep, SourceHealth, Step
-from ktui._adapters.recordings.rates_state import RatesState
-from ktui._frozen import frozen
+from ktui.adapters.metadata_log.image import MetadataImage
+from ktui.adapters.recordings.documents import ChapterState, DataLossStep, EventsStep, SourceHealth, Step
+from ktui.adapters.recordings.rates_state import RatesState
+from ktui.frozen import frozen
 
 METADATA_DIR_NAME: Final = "__cluster_metadata-0"
 _SEGMENT: Final = re.compile(r"(\d{20})\.log")

@@ -13,7 +13,7 @@ import struct
 from collections.abc import Callable, Sequence
 from typing import Any
 
-from ktui._adapters.common.errors import ProtocolError
+from ktui.adapters.common.errors import ProtocolError
 
 Blobs = list[bytes]
 

@@ -11,13 +11,13 @@ from dataclasses import replace
 from datetime import UTC, datetime
 from typing import Final, NamedTuple
 
-from ktui._adapters.cluster.events import Gap, SourceName, Stamp
-from ktui._adapters.cluster.model import BrokerState, ClusterSnapshot
-from ktui._adapters.common.errors import ProtocolError
-from ktui._adapters.live.reducer import TimelineReducer
-from ktui._adapters.rates.snapshot import EMPTY_RATES, RatesSnapshot
-from ktui._adapters.recordings.derived.codec import DerivedState
-from ktui._adapters.recordings.documents import (
+from ktui.adapters.cluster.events import Gap, SourceName, Stamp
+from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
+from ktui.adapters.common.errors import ProtocolError
+from ktui.adapters.live.reducer import TimelineReducer
+from ktui.adapters.rates.snapshot import EMPTY_RATES, RatesSnapshot
+from ktui.adapters.recordings.derived.codec import DerivedState
+from ktui.adapters.recordings.documents import (
     CatchUpStep,
     ChapterState,
     DataLossStep,
@@ -28,11 +28,11 @@ from ktui._adapters.recordings.documents import (
     SourceHealth,
     Step,
 )
-from ktui._adapters.recordings.rates_state import RatesState
-from ktui._adapters.recordings.skimming.skimmer import SKIPPED
-from ktui._adapters.recordings.tape import Tape
-from ktui._adapters.timeline.event_group import TimelineSnapshot
-from ktui._adapters.timeline.timeline import Timeline
+from ktui.adapters.recordings.rates_state import RatesState
+from ktui.adapters.recordings.skimming.skimmer import SKIPPED
+from ktui.adapters.recordings.tape import Tape
+from ktui.adapters.timeline.event_group import TimelineSnapshot
+from ktui.adapters.timeline.timeline import Timeline
 
 HISTORY_S: Final = 1_800.0
 """The time before its target that a seek also plays, so that the timeline shows recent events."""

@@ -7,18 +7,18 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from math import nan
 from typing import Any, Final
 
-from ktui._adapters.common.errors import ProtocolError
-from ktui._adapters.rates.activity import ActivityChange
-from ktui._adapters.rates.exact import BrokerRates
-from ktui._adapters.rates.frames import TIERS, RateFrame, SlotBackfill, SlotWipe
-from ktui._adapters.rates.keys import CLUSTER, ClusterKey, UnmeasuredPartitions
-from ktui._adapters.rates.meter import OwnTraffic
-from ktui._adapters.rates.series import SeriesSnapshot
-from ktui._adapters.rates.snapshot import EMPTY_RATES, RatesSnapshot
-from ktui._adapters.recordings.json_codec import from_plain, to_plain
-from ktui._adapters.recordings.payload import Blobs, blob_appender
-from ktui._adapters.recordings.rates_state import RatesState, ReplayedHistory
-from ktui._adapters.recordings.tables import from_little_endian, little_endian
+from ktui.adapters.common.errors import ProtocolError
+from ktui.adapters.rates.activity import ActivityChange
+from ktui.adapters.rates.exact import BrokerRates
+from ktui.adapters.rates.frames import TIERS, RateFrame, SlotBackfill, SlotWipe
+from ktui.adapters.rates.keys import CLUSTER, ClusterKey, UnmeasuredPartitions
+from ktui.adapters.rates.meter import OwnTraffic
+from ktui.adapters.rates.series import SeriesSnapshot
+from ktui.adapters.rates.snapshot import EMPTY_RATES, RatesSnapshot
+from ktui.adapters.recordings.json_codec import from_plain, to_plain
+from ktui.adapters.recordings.payload import Blobs, blob_appender
+from ktui.adapters.recordings.rates_state import RatesState, ReplayedHistory
+from ktui.adapters.recordings.tables import from_little_endian, little_endian
 
 HistoryEdit = SlotBackfill | SlotWipe
 _CLUSTER_KEY: Final = "cluster"

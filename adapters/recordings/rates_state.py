@@ -8,15 +8,15 @@ from dataclasses import dataclass, field
 from math import nan
 from typing import Generic, TypeVar
 
-from ktui._adapters.rates.activity import ActivityChange
-from ktui._adapters.rates.exact import BrokerRates
-from ktui._adapters.rates.frames import TIERS, FrameHistory, RateFrame, SlotBackfill, SlotWipe, tier_limits
-from ktui._adapters.rates.keys import ClusterKey, UnmeasuredPartitions
-from ktui._adapters.rates.meter import OwnTraffic
-from ktui._adapters.rates.partition_history import MAX_FRAMES
-from ktui._adapters.rates.series import SeriesSnapshot
-from ktui._adapters.rates.snapshot import RatesSnapshot
-from ktui._adapters.rates.store import MEMORY_BYTES
+from ktui.adapters.rates.activity import ActivityChange
+from ktui.adapters.rates.exact import BrokerRates
+from ktui.adapters.rates.frames import TIERS, FrameHistory, RateFrame, SlotBackfill, SlotWipe, tier_limits
+from ktui.adapters.rates.keys import ClusterKey, UnmeasuredPartitions
+from ktui.adapters.rates.meter import OwnTraffic
+from ktui.adapters.rates.partition_history import MAX_FRAMES
+from ktui.adapters.rates.series import SeriesSnapshot
+from ktui.adapters.rates.snapshot import RatesSnapshot
+from ktui.adapters.rates.store import MEMORY_BYTES
 
 K = TypeVar("K")
 

@@ -8,20 +8,20 @@ from collections.abc import Callable, Sequence
 from typing import Final
 
 from ktui import __version__
-from ktui._adapters.cluster.events import ClusterEvent
-from ktui._adapters.common.errors import WrongClusterError
-from ktui._adapters.live.reducer import TimelineReducer
-from ktui._adapters.live.state_publisher import ClusterState
-from ktui._adapters.rates.snapshot import EMPTY_RATES, RatesSnapshot
-from ktui._adapters.rates.store import RateStore
-from ktui._adapters.recordings.derived.codec import DerivedStateWriter
-from ktui._adapters.recordings.documents import SourceHealth, StepsWriter, encode_chapter_state
-from ktui._adapters.recordings.rates_codec import encode_rates_delta
-from ktui._adapters.recordings.skimming.skimmer import Skimmer
-from ktui._adapters.recordings.writer import RecordingStore
-from ktui._frozen import frozen
+from ktui.adapters.cluster.events import ClusterEvent
+from ktui.adapters.common.errors import WrongClusterError
+from ktui.adapters.live.reducer import TimelineReducer
+from ktui.adapters.live.state_publisher import ClusterState
+from ktui.adapters.rates.snapshot import EMPTY_RATES, RatesSnapshot
+from ktui.adapters.rates.store import RateStore
+from ktui.adapters.recordings.derived.codec import DerivedStateWriter
+from ktui.adapters.recordings.documents import SourceHealth, StepsWriter, encode_chapter_state
+from ktui.adapters.recordings.rates_codec import encode_rates_delta
+from ktui.adapters.recordings.skimming.skimmer import Skimmer
+from ktui.adapters.recordings.writer import RecordingStore
+from ktui.frozen import frozen
 
-log = logging.getLogger("ktui.adapters.recordings.recorder")
+log = logging.getLogger(__name__)
 
 FRAME_INTERVAL_S: Final = 1.0
 """The longest time before a recorded update reaches the file."""

@@ -9,9 +9,9 @@ from datetime import UTC, datetime
 from pathlib import Path
 from typing import Final
 
-from ktui._adapters.cluster.events import ClusterIdentified
-from ktui._adapters.common.errors import ConfigError, ProtocolError
-from ktui._adapters.recordings.documents import (
+from ktui.adapters.cluster.events import ClusterIdentified
+from ktui.adapters.common.errors import ConfigError, ProtocolError
+from ktui.adapters.recordings.documents import (
     CatchUpStep,
     ChapterState,
     DataLossStep,
@@ -19,9 +19,9 @@ from ktui._adapters.recordings.documents import (
     decode_chapter_state,
     decode_steps,
 )
-from ktui._adapters.recordings.frames import FRAME_HEADER_BYTES, FrameKind, parse_frame_header, read_payload
-from ktui._adapters.recordings.index import Chapter, build_index, map_file
-from ktui._adapters.recordings.skimming.skimmer import Skimmer
+from ktui.adapters.recordings.frames import FRAME_HEADER_BYTES, FrameKind, parse_frame_header, read_payload
+from ktui.adapters.recordings.index import Chapter, build_index, map_file
+from ktui.adapters.recordings.skimming.skimmer import Skimmer
 
 MAX_DECOMPRESSED_BYTES: Final = 1 << 31
 

@@ -11,19 +11,19 @@ from concurrent.futures import Future
 from dataclasses import replace
 from typing import TYPE_CHECKING, Final, TypeVar
 
-from ktui._adapters.common.errors import AdapterError, NoResponseError
-from ktui._adapters.common.ui_priority import ScreenPriority
-from ktui._adapters.groups.snapshot import EMPTY_GROUPS, GroupInterest, GroupsSnapshot
-from ktui._adapters.live.problem_detector import ProblemDetector
-from ktui._adapters.live.state_publisher import ClusterState, StateCallback, precompute_totals
-from ktui._adapters.recordings.derived.group_selection import recorded_topic_consumers
-from ktui._adapters.recordings.playback_status import PlaybackStatus
-from ktui._adapters.recordings.player import Player
+from ktui.adapters.common.errors import AdapterError, NoResponseError
+from ktui.adapters.common.ui_priority import ScreenPriority
+from ktui.adapters.groups.snapshot import EMPTY_GROUPS, GroupInterest, GroupsSnapshot
+from ktui.adapters.live.problem_detector import ProblemDetector
+from ktui.adapters.live.state_publisher import ClusterState, StateCallback, precompute_totals
+from ktui.adapters.recordings.derived.group_selection import recorded_topic_consumers
+from ktui.adapters.recordings.playback_status import PlaybackStatus
+from ktui.adapters.recordings.player import Player
 
 if TYPE_CHECKING:
-    from ktui._adapters.live.connect import LiveCluster
+    from ktui.adapters.live.connect import LiveCluster
 
-log = logging.getLogger("ktui.adapters.recordings.replay_feed")
+log = logging.getLogger(__name__)
 
 T = TypeVar("T")
 TICK_S: Final = 0.05

@@ -10,18 +10,18 @@ from contextlib import asynccontextmanager
 from math import isinf
 from typing import Final
 
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.client.connections.timeouts import network_timeout
-from ktui._adapters.cluster.model import ClusterSnapshot
-from ktui._adapters.cluster.topics import TopicMap
-from ktui._adapters.common.errors import NoResponseError, WrongClusterError
-from ktui._adapters.groups.snapshot import EMPTY_GROUPS, NO_INTEREST
-from ktui._adapters.live.connect import LiveCluster, make_cluster
-from ktui._adapters.problems.tracker import ProblemsSnapshot
-from ktui._adapters.recordings.derived.group_selection import select_groups
-from ktui._adapters.recordings.documents import SourceHealth
-from ktui._adapters.recordings.recorder import FRAME_INTERVAL_S, Recorder, RecorderProgress
-from ktui._adapters.recordings.writer import RecordingStore
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.connections.timeouts import network_timeout
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.cluster.topics import TopicMap
+from ktui.adapters.common.errors import NoResponseError, WrongClusterError
+from ktui.adapters.groups.snapshot import EMPTY_GROUPS, NO_INTEREST
+from ktui.adapters.live.connect import LiveCluster, make_cluster
+from ktui.adapters.problems.tracker import ProblemsSnapshot
+from ktui.adapters.recordings.derived.group_selection import select_groups
+from ktui.adapters.recordings.documents import SourceHealth
+from ktui.adapters.recordings.recorder import FRAME_INTERVAL_S, Recorder, RecorderProgress
+from ktui.adapters.recordings.writer import RecordingStore
 
 PINNED_PARTITIONS: Final = 500
 """The maximum number of partitions whose individual rates are recorded. Topic rates are always recorded."""

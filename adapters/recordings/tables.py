@@ -10,9 +10,9 @@ from array import array
 from collections.abc import Iterable, Sequence
 from typing import Any, Final, NamedTuple
 
-from ktui._adapters.cluster.partitions import Column, column, count_partitions, pack_table
-from ktui._adapters.cluster.replica_sets import intern_replicas, lookup_replicas
-from ktui._adapters.common.errors import ProtocolError
+from ktui.adapters.cluster.partitions import Column, column, count_partitions, pack_table
+from ktui.adapters.cluster.replica_sets import intern_replicas, lookup_replicas
+from ktui.adapters.common.errors import ProtocolError
 
 REPLICA_SET_COLUMNS: Final = frozenset({Column.REPLICAS, Column.ISR, Column.OFFLINE})
 _INT_BYTES: Final = array("i").itemsize

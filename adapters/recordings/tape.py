@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Protocol
 
-from ktui._adapters.recordings.documents import Step
+from ktui.adapters.recordings.documents import Step
 
 
 class Tape(Protocol):

@@ -9,11 +9,11 @@ import zlib
 from pathlib import Path
 from typing import BinaryIO, Final, Protocol
 
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.common.file_lock import lock_now
-from ktui._adapters.recordings.frames import FILE_HEADER_BYTES, FrameKind, encode_frame, file_header
-from ktui._adapters.recordings.index import ChapterIndex
-from ktui._adapters.recordings.recording import Recording
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.common.file_lock import lock_now
+from ktui.adapters.recordings.frames import FILE_HEADER_BYTES, FrameKind, encode_frame, file_header
+from ktui.adapters.recordings.index import ChapterIndex
+from ktui.adapters.recordings.recording import Recording
 
 COMPRESSION_LEVEL: Final = 6
 RETAINED_FRACTION: Final = 0.75

@@ -10,19 +10,19 @@ from dataclasses import replace
 from enum import StrEnum
 from typing import Final, Protocol
 
-from ktui._adapters.client.doubt import Doubt
-from ktui._adapters.common.formats import and_more, counted, plural
-from ktui._adapters.common.offset_account import OffsetAccount
-from ktui._adapters.records.tail_spec import TailSpec
-from ktui._adapters.records.tail_start import LastRecords
-from ktui._adapters.records.tail_status import (
+from ktui.adapters.client.doubt import Doubt
+from ktui.adapters.common.formats import and_more, counted, plural
+from ktui.adapters.common.offset_account import OffsetAccount
+from ktui.adapters.records.tail_spec import TailSpec
+from ktui.adapters.records.tail_start import LastRecords
+from ktui.adapters.records.tail_status import (
     PartitionerEvidence,
     PartitionPosition,
     StopReason,
     TailCounts,
     TailState,
 )
-from ktui._frozen import frozen
+from ktui.frozen import frozen
 
 _MAX_NAMED_PARTITIONS: Final = 6
 

@@ -7,8 +7,8 @@ from collections.abc import Iterator
 from decimal import Decimal
 from typing import Any, Final
 
-from ktui._adapters.common.decoded_text import DecodedText, TextForm
-from ktui._adapters.common.exact_json import ExactFloat, dump_exact_json, parse_json_last_wins
+from ktui.adapters.common.decoded_text import DecodedText, TextForm
+from ktui.adapters.common.exact_json import ExactFloat, dump_exact_json, parse_json_last_wins
 
 STRUCT: Final = "Struct{"
 """The start of a struct that Connect's StringConverter wrote."""

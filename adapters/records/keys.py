@@ -6,7 +6,7 @@ import struct
 from enum import StrEnum
 from uuid import UUID
 
-from ktui._adapters.common.schema_ids import has_schema_prefix as has_schema_prefix
+from ktui.adapters.common.schema_ids import has_schema_prefix as has_schema_prefix
 
 
 class KeyFormat(StrEnum):

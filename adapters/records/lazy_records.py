@@ -10,9 +10,9 @@ from collections.abc import Iterable, Iterator, Sequence
 from itertools import chain, repeat
 from typing import Final, NamedTuple, overload
 
-from ktui._adapters.client.batches.compiled_reader import RawRecord
-from ktui._adapters.records.record import HEADER_OVERHEAD, OVERHEAD, Record, TimestampType
-from ktui._adapters.records.record_columns import RecordColumns
+from ktui.adapters.client.batches.compiled_reader import RawRecord
+from ktui.adapters.records.record import HEADER_OVERHEAD, OVERHEAD, Record, TimestampType
+from ktui.adapters.records.record_columns import RecordColumns
 
 _SMALL_BATCH_BYTES: Final = 1 << 16
 """The batch size up to which measuring the individual values is not worthwhile."""

@@ -7,8 +7,8 @@ from dataclasses import dataclass
 from enum import Enum
 from typing import NamedTuple
 
-from ktui._adapters.parsing.json_fields import FieldPath
-from ktui._frozen import frozen
+from ktui.adapters.parsing.json_fields import FieldPath
+from ktui.frozen import frozen
 
 
 class Absence(Enum):

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Sequence
 from typing import Any, NamedTuple, overload
 
-from ktui._adapters.client.batches.compiled_reader import RawRecord
+from ktui.adapters.client.batches.compiled_reader import RawRecord
 
 
 class _Row(NamedTuple):

@@ -3,7 +3,7 @@
 The console starts a tail on the feed's thread by submitting `start_tail(cluster, spec, on_view)` with
 `feed.submit`. The resulting future holds a `RunningTail`, which the console may use from its own thread.
 
-`start_tail` (in `ktui._adapters.records.reading.start`) returns immediately and reports failures as a snapshot
+`start_tail` (in `ktui.adapters.records.reading.start`) returns immediately and reports failures as a snapshot
 in the ended state. `on_view` is called on the feed's thread, at most twenty times per second.
 """
 
@@ -13,9 +13,9 @@ from collections.abc import Callable
 from concurrent.futures import Future
 from typing import Protocol
 
-from ktui._adapters.records.record import Record
-from ktui._adapters.records.tail_snapshot import TailSnapshot
-from ktui._adapters.records.tail_spec import TailSpec
+from ktui.adapters.records.record import Record
+from ktui.adapters.records.tail_snapshot import TailSnapshot
+from ktui.adapters.records.tail_spec import TailSpec
 
 OnView = Callable[[TailSnapshot], None]
 

@@ -8,22 +8,22 @@ from dataclasses import dataclass, field, replace
 from functools import cached_property
 from typing import TYPE_CHECKING
 
-from ktui._adapters.client.doubt import Doubt
-from ktui._adapters.records.account import ReadAccount, account_for
-from ktui._adapters.records.query_spec import RecordCounts
-from ktui._adapters.records.record import Record
-from ktui._adapters.records.tail_spec import TailSpec
-from ktui._adapters.records.tail_status import (
+from ktui.adapters.client.doubt import Doubt
+from ktui.adapters.records.account import ReadAccount, account_for
+from ktui.adapters.records.query_spec import RecordCounts
+from ktui.adapters.records.record import Record
+from ktui.adapters.records.tail_spec import TailSpec
+from ktui.adapters.records.tail_status import (
     PartitionerEvidence,
     PartitionPosition,
     StopReason,
     TailCounts,
     TailState,
 )
-from ktui._frozen import frozen
+from ktui.frozen import frozen
 
 if TYPE_CHECKING:
-    from ktui._adapters.records.decoding.format_sample import Samples
+    from ktui.adapters.records.decoding.format_sample import Samples
 
 __all__ = [
     "PartitionPosition", "PartitionerEvidence", "RecordWindow", "StopReason", "TailCounts", "TailProgress",

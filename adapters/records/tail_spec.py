@@ -6,14 +6,14 @@ from dataclasses import replace
 from enum import StrEnum
 from typing import Final
 
-from ktui._adapters.common.data_formats import (
+from ktui.adapters.common.data_formats import (
     TEXT_FORMATS,
     RecordFormats,
 )
-from ktui._adapters.records.filters.filter import MATCH_ALL, Filter
-from ktui._adapters.records.query_spec import NO_QUERY, RecordQuery
-from ktui._adapters.records.tail_start import LATEST, Start
-from ktui._frozen import frozen
+from ktui.adapters.records.filters.filter import MATCH_ALL, Filter
+from ktui.adapters.records.query_spec import NO_QUERY, RecordQuery
+from ktui.adapters.records.tail_start import LATEST, Start
+from ktui.frozen import frozen
 
 DEFAULT_BYTES_PER_S: Final = 10_000_000
 """The default limit on the fetch rate of a following tail."""

@@ -8,13 +8,13 @@ from dataclasses import dataclass, field
 from datetime import UTC, tzinfo
 from typing import Final
 
-from ktui._adapters.parsing.timestamps import (
+from ktui.adapters.parsing.timestamps import (
     TIME_FORMAT_HINT,
     InvalidTimeError,
     format_timestamp_ms,
     parse_timestamp_ms,
 )
-from ktui._frozen import frozen
+from ktui.frozen import frozen
 
 _LAST_N_PATTERN: Final = re.compile(r"-(\d{1,18})")
 _OFFSET_PATTERN: Final = re.compile(r"\+(\d{1,18})")

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from enum import StrEnum
 
-from ktui._adapters.common.offset_account import OffsetAccount
-from ktui._frozen import frozen
+from ktui.adapters.common.offset_account import OffsetAccount
+from ktui.frozen import frozen
 
 
 class TailState(StrEnum):

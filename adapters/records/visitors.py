@@ -6,12 +6,12 @@ cannot, so masked data must not influence anything that they see.
 
 from __future__ import annotations
 
-from ktui._adapters.common.decoded_text import RecordPart
-from ktui._adapters.common.masking import Masks
-from ktui._adapters.records.filters.by_schema import leaf_conditions
-from ktui._adapters.records.filters.conditions import KEY_CONDITIONS, KeyIs
-from ktui._adapters.records.filters.filter import Filter
-from ktui._adapters.records.record import Headers
+from ktui.adapters.common.decoded_text import RecordPart
+from ktui.adapters.common.masking import Masks
+from ktui.adapters.records.filters.by_schema import leaf_conditions
+from ktui.adapters.records.filters.conditions import KEY_CONDITIONS, KeyIs
+from ktui.adapters.records.filters.filter import Filter
+from ktui.adapters.records.record import Headers
 
 
 def is_withheld(masks: Masks, topic: str, part: RecordPart, headers: Headers = ()) -> bool:

@@ -11,21 +11,21 @@ import time
 from collections.abc import Collection, Mapping
 from typing import Final
 
-from ktui._adapters.client.client import KafkaClient, LinkPool
-from ktui._adapters.client.types import TopicPartition
-from ktui._adapters.review.facts import ClusterFacts, TopicFacts
-from ktui._adapters.review.model import MINUTE_MS
-from ktui._adapters.review.offsets import OffsetReader
-from ktui._adapters.transactions.examination import examine
-from ktui._adapters.transactions.model import PartitionTransaction
-from ktui._adapters.transactions.stable_offsets import (
+from ktui.adapters.client.client import KafkaClient, LinkPool
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.review.facts import ClusterFacts, TopicFacts
+from ktui.adapters.review.model import MINUTE_MS
+from ktui.adapters.review.offsets import OffsetReader
+from ktui.adapters.transactions.examination import examine
+from ktui.adapters.transactions.model import PartitionTransaction
+from ktui.adapters.transactions.stable_offsets import (
     HeldRange,
     OffsetScan,
     follow_leaders,
     read_offsets,
     scan_offsets,
 )
-from ktui._adapters.transactions.verdict import TransactionStatus
+from ktui.adapters.transactions.verdict import TransactionStatus
 
 STANDSTILL_S: Final = 5.0
 """How long a last stable offset must stand still, unless its transaction is provably hanging."""

@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Container, Iterator
 from typing import Final
 
-from ktui._adapters.cluster.model import DiskSizes
-from ktui._adapters.cluster.partitions import partition_at
-from ktui._adapters.cluster.topic_names import OFFSETS_TOPIC
-from ktui._adapters.review.facts import LARGE_TOPIC_BYTES, ClusterFacts, TopicFacts
-from ktui._adapters.review.log_config import LogConfig
-from ktui._adapters.review.model import Finding, FindingKind, Footprint, LargePartition, UnevenReplicas
+from ktui.adapters.cluster.model import DiskSizes
+from ktui.adapters.cluster.partitions import partition_at
+from ktui.adapters.cluster.topic_names import OFFSETS_TOPIC
+from ktui.adapters.review.facts import LARGE_TOPIC_BYTES, ClusterFacts, TopicFacts
+from ktui.adapters.review.log_config import LogConfig
+from ktui.adapters.review.model import Finding, FindingKind, Footprint, LargePartition, UnevenReplicas
 
 _BLOATED_SEGMENTS: Final = 10
 """The size in segments above which an offsets partition is bloated. A working cleaner leaves only a few."""

@@ -11,24 +11,24 @@ from collections import Counter
 from collections.abc import Collection, Mapping, Sequence
 from typing import Final
 
-from ktui._adapters.client.client import KafkaClient, LinkPool
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.cluster.model import BrokerState, ClusterSnapshot, ReadFailure, broker_location
-from ktui._adapters.cluster.topic_names import OFFSETS_TOPIC
-from ktui._adapters.common.errors import AdapterError, FailureKind
-from ktui._adapters.common.formats import and_more
-from ktui._adapters.common.steps import Steps, run_steps, step_chunks
-from ktui._adapters.groups.history.recent import covers_recent_commits, read_recent_log, recent_commit_age
-from ktui._adapters.groups.jobs import JobKind
-from ktui._adapters.groups.listing import GroupLister
-from ktui._adapters.groups.model import EMPTY_STATES, REBALANCING_STATES, GroupDescription, GroupListing
-from ktui._adapters.groups.reading import GROUPS_PER_REQUEST, GroupReport, batches, read_groups
-from ktui._adapters.groups.visibility import why_groups_may_be_hidden
-from ktui._adapters.rates.sampling.broker_counters import MetricsEndpoint
-from ktui._adapters.review.facts import ClusterFacts, GroupPosition, TopicFacts, Traffic
-from ktui._adapters.review.unused import has_only_abandoned_groups
-from ktui._adapters.topic_users.groups import topics_of
+from ktui.adapters.client.client import KafkaClient, LinkPool
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, ReadFailure, broker_location
+from ktui.adapters.cluster.topic_names import OFFSETS_TOPIC
+from ktui.adapters.common.errors import AdapterError, FailureKind
+from ktui.adapters.common.formats import and_more
+from ktui.adapters.common.steps import Steps, run_steps, step_chunks
+from ktui.adapters.groups.history.recent import covers_recent_commits, read_recent_log, recent_commit_age
+from ktui.adapters.groups.jobs import JobKind
+from ktui.adapters.groups.listing import GroupLister
+from ktui.adapters.groups.model import EMPTY_STATES, REBALANCING_STATES, GroupDescription, GroupListing
+from ktui.adapters.groups.reading import GROUPS_PER_REQUEST, GroupReport, batches, read_groups
+from ktui.adapters.groups.visibility import why_groups_may_be_hidden
+from ktui.adapters.rates.sampling.broker_counters import MetricsEndpoint
+from ktui.adapters.review.facts import ClusterFacts, GroupPosition, TopicFacts, Traffic
+from ktui.adapters.review.unused import has_only_abandoned_groups
+from ktui.adapters.topic_users.groups import topics_of
 
 _MAX_COMMIT_LOGS: Final = 20
 _GROUPS: Final = "groups"

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from ktui._adapters.cluster.partitions import partition_at
-from ktui._adapters.placement.preconditions import can_reach_factor
-from ktui._adapters.review.facts import ClusterFacts, TopicFacts
-from ktui._adapters.review.model import Finding, FindingKind, Replication
+from ktui.adapters.cluster.partitions import partition_at
+from ktui.adapters.placement.preconditions import can_reach_factor
+from ktui.adapters.review.facts import ClusterFacts, TopicFacts
+from ktui.adapters.review.model import Finding, FindingKind, Replication
 
 
 def find_no_spare_replica(facts: TopicFacts, cluster: ClusterFacts) -> Iterator[Finding]:

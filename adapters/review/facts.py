@@ -6,17 +6,17 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 from typing import Final, NamedTuple
 
-from ktui._adapters.client.types import OffsetAndTimestamp
-from ktui._adapters.cluster.model import DiskSizes
-from ktui._adapters.cluster.partitions import Column, column
-from ktui._adapters.cluster.replica_sets import lookup_replicas
-from ktui._adapters.cluster.topics import Topic
-from ktui._adapters.placement.model import BrokerLayout
-from ktui._adapters.review.log_config import LogConfig
-from ktui._adapters.review.model import HOUR_MS, FindingKind, Footprint
-from ktui._adapters.topic_users.model import TopicUsers
-from ktui._adapters.transactions.model import PartitionTransaction
-from ktui._frozen import frozen
+from ktui.adapters.client.types import OffsetAndTimestamp
+from ktui.adapters.cluster.model import DiskSizes
+from ktui.adapters.cluster.partitions import Column, column
+from ktui.adapters.cluster.replica_sets import lookup_replicas
+from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.placement.model import BrokerLayout
+from ktui.adapters.review.log_config import LogConfig
+from ktui.adapters.review.model import HOUR_MS, FindingKind, Footprint
+from ktui.adapters.topic_users.model import TopicUsers
+from ktui.adapters.transactions.model import PartitionTransaction
+from ktui.frozen import frozen
 
 LARGE_TOPIC_BYTES: Final = 1 << 30
 """The size from which a topic is worth a look even though its state may well be intended."""

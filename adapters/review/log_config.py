@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Final
 
-from ktui._adapters.client.protocol.topic_settings import TIERING_NAMES, topic_settings
-from ktui._frozen import frozen
+from ktui.adapters.client.protocol.topic_settings import TIERING_NAMES, topic_settings
+from ktui.frozen import frozen
 
 TIMESTAMP_LIMIT: Final = "message.timestamp.after.max.ms"
 KEYS: Final = (

@@ -7,16 +7,16 @@ from dataclasses import field
 from enum import StrEnum
 from typing import TYPE_CHECKING, Final, NamedTuple, TypeAlias
 
-from ktui._adapters.topic_users.model import TopicUsers
-from ktui._frozen import frozen
+from ktui.adapters.topic_users.model import TopicUsers
+from ktui.frozen import frozen
 
 if TYPE_CHECKING:
-    from ktui._adapters.client.types import OffsetAndTimestamp
-    from ktui._adapters.cluster.model import ReadFailure
-    from ktui._adapters.cluster.topics import Topic
-    from ktui._adapters.records.key_stats.model import KeyStats
-    from ktui._adapters.review.log_config import LogConfig
-    from ktui._adapters.transactions.model import PartitionTransaction
+    from ktui.adapters.client.types import OffsetAndTimestamp
+    from ktui.adapters.cluster.model import ReadFailure
+    from ktui.adapters.cluster.topics import Topic
+    from ktui.adapters.records.key_stats.model import KeyStats
+    from ktui.adapters.review.log_config import LogConfig
+    from ktui.adapters.transactions.model import PartitionTransaction
 
 MINUTE_MS: Final = 60_000
 HOUR_MS: Final = 60 * MINUTE_MS

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from ktui._adapters.cluster.topics import Topic
-from ktui._adapters.topic_users.names import guess_owner
+from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.topic_users.names import guess_owner
 
 
 def is_managed(topic: Topic) -> bool:

@@ -10,21 +10,21 @@ from collections import defaultdict
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import Final
 
-from ktui._adapters.client.client import NO_SUCH_TOPIC, KafkaClient
-from ktui._adapters.client.leaders import LeaderMap
-from ktui._adapters.client.time_lookup.lookup import TimeLookup
-from ktui._adapters.client.time_lookup.results import (
+from ktui.adapters.client.client import NO_SUCH_TOPIC, KafkaClient
+from ktui.adapters.client.leaders import LeaderMap
+from ktui.adapters.client.time_lookup.lookup import TimeLookup
+from ktui.adapters.client.time_lookup.results import (
     InconclusiveLookupError,
     NoRecord,
     TimeResult,
     UntimedRecordsError,
 )
-from ktui._adapters.client.types import OffsetAndTimestamp, OffsetSearch, OffsetSpec, TopicPartition
-from ktui._adapters.common.errors import AdapterError, RequestError
-from ktui._adapters.common.steps import Steps, run_steps, step_chunks
-from ktui._adapters.review import compaction, retention, skew, unused
-from ktui._adapters.review.facts import FUTURE_MS, ClusterFacts, Records, TopicFacts
-from ktui._adapters.review.model import DAY_MS, HOUR_MS
+from ktui.adapters.client.types import OffsetAndTimestamp, OffsetSearch, OffsetSpec, TopicPartition
+from ktui.adapters.common.errors import AdapterError, RequestError
+from ktui.adapters.common.steps import Steps, run_steps, step_chunks
+from ktui.adapters.review import compaction, retention, skew, unused
+from ktui.adapters.review.facts import FUTURE_MS, ClusterFacts, Records, TopicFacts
+from ktui.adapters.review.model import DAY_MS, HOUR_MS
 
 MAX_FUTURE_SEARCHES: Final = 10_000
 """The number of active partitions up to which each is searched for a future record of the last hour."""

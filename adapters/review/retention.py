@@ -13,12 +13,12 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from typing import Final
 
-from ktui._adapters.client.types import OffsetAndTimestamp
-from ktui._adapters.cluster.model import DiskSizes
-from ktui._adapters.cluster.partitions import Column, column
-from ktui._adapters.review.facts import ClusterFacts, TopicFacts
-from ktui._adapters.review.log_config import LogConfig
-from ktui._adapters.review.model import (
+from ktui.adapters.client.types import OffsetAndTimestamp
+from ktui.adapters.cluster.model import DiskSizes
+from ktui.adapters.cluster.partitions import Column, column
+from ktui.adapters.review.facts import ClusterFacts, TopicFacts
+from ktui.adapters.review.log_config import LogConfig
+from ktui.adapters.review.model import (
     DAY_MS,
     HOUR_MS,
     ExpiredRecords,

@@ -8,9 +8,9 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import Final
 
-from ktui._adapters.client.client import KafkaClient, LinkPool
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.cluster.model import (
+from ktui.adapters.client.client import KafkaClient, LinkPool
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.cluster.model import (
     NO_TOPICS_RETURNED,
     BrokerState,
     ClusterSnapshot,
@@ -18,16 +18,16 @@ from ktui._adapters.cluster.model import (
     ReadFailure,
     broker_location,
 )
-from ktui._adapters.common.errors import FailureKind
-from ktui._adapters.common.steps import Steps, StepTimer, run_steps, step_chunks
-from ktui._adapters.common.topic_patterns import matches
-from ktui._adapters.placement.preconditions import polled_brokers
-from ktui._adapters.review.blocking import BlockingTransactions
-from ktui._adapters.review.compaction import find_compaction_problems
-from ktui._adapters.review.consumers import GroupSurvey, read_recent_commits, read_traffic
-from ktui._adapters.review.durability import find_no_spare_replica
-from ktui._adapters.review.facts import ClusterFacts, TopicFacts
-from ktui._adapters.review.model import (
+from ktui.adapters.common.errors import FailureKind
+from ktui.adapters.common.steps import Steps, StepTimer, run_steps, step_chunks
+from ktui.adapters.common.topic_patterns import matches
+from ktui.adapters.placement.preconditions import polled_brokers
+from ktui.adapters.review.blocking import BlockingTransactions
+from ktui.adapters.review.compaction import find_compaction_problems
+from ktui.adapters.review.consumers import GroupSurvey, read_recent_commits, read_traffic
+from ktui.adapters.review.durability import find_no_spare_replica
+from ktui.adapters.review.facts import ClusterFacts, TopicFacts
+from ktui.adapters.review.model import (
     DEFAULT_IDLE_MS,
     EndOffsets,
     Finding,
@@ -35,16 +35,16 @@ from ktui._adapters.review.model import (
     TopicReview,
     Unchecked,
 )
-from ktui._adapters.review.names import is_managed
-from ktui._adapters.review.offsets import OffsetReader
-from ktui._adapters.review.retention import find_future_records, find_retention_problems
-from ktui._adapters.review.skew import find_skew
-from ktui._adapters.review.skew_causes import with_skew_causes
-from ktui._adapters.review.storage import check_hidden_topics, read_configs, read_sizes
-from ktui._adapters.review.unused import find_unused
-from ktui._adapters.topic_users.model import Check, TopicUsers
-from ktui._adapters.topic_users.search import UserSearch
-from ktui._adapters.topic_users.sources import UserSources
+from ktui.adapters.review.names import is_managed
+from ktui.adapters.review.offsets import OffsetReader
+from ktui.adapters.review.retention import find_future_records, find_retention_problems
+from ktui.adapters.review.skew import find_skew
+from ktui.adapters.review.skew_causes import with_skew_causes
+from ktui.adapters.review.storage import check_hidden_topics, read_configs, read_sizes
+from ktui.adapters.review.unused import find_unused
+from ktui.adapters.topic_users.model import Check, TopicUsers
+from ktui.adapters.topic_users.search import UserSearch
+from ktui.adapters.topic_users.sources import UserSources
 
 _RULES: Final = (
     find_retention_problems,

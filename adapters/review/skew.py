@@ -10,10 +10,10 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Final
 
-from ktui._adapters.records.key_stats.skew import is_skewed
-from ktui._adapters.records.key_stats.write_window import MIN_RECORDS_PER_PARTITION
-from ktui._adapters.review.facts import ClusterFacts, TopicFacts
-from ktui._adapters.review.model import DAY_MS, HOUR_MS, MINUTE_MS, Finding, FindingKind, Skew
+from ktui.adapters.records.key_stats.skew import is_skewed
+from ktui.adapters.records.key_stats.write_window import MIN_RECORDS_PER_PARTITION
+from ktui.adapters.review.facts import ClusterFacts, TopicFacts
+from ktui.adapters.review.model import DAY_MS, HOUR_MS, MINUTE_MS, Finding, FindingKind, Skew
 
 SHORT_WINDOW_MS: Final = 5 * MINUTE_MS
 

@@ -7,12 +7,12 @@ from collections.abc import Sequence
 from dataclasses import replace
 from typing import Final
 
-from ktui._adapters.client.client import LinkPool
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.cluster.topics import TopicMap
-from ktui._adapters.common.errors import AdapterError
-from ktui._adapters.records.key_stats.model import KeyShare, SampleLimits
-from ktui._adapters.review.model import Finding, Skew
+from ktui.adapters.client.client import LinkPool
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.cluster.topics import TopicMap
+from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.records.key_stats.model import KeyShare, SampleLimits
+from ktui.adapters.review.model import Finding, Skew
 
 MAX_SAMPLED_TOPICS: Final = 5
 _LIMITS: Final = SampleLimits(records=5_000, bytes=8 << 20, seconds=8.0)
@@ -27,7 +27,7 @@ async def with_skew_causes(
 
     async def sample(index: int) -> None:
         # Most reviews need no record decoders.
-        from ktui._adapters.records.key_stats.sampler import (
+        from ktui.adapters.records.key_stats.sampler import (
             sample_keys,
         )
 
@@ -53,7 +53,7 @@ def _reject_masked_keys(target: ConnectionConfig | None, topic: str, keys: Seque
     """Raise AdapterError if the cause would tell a web visitor how many masked keys are equal."""
     if target is None or target.visitor_masks is None:
         return
-    from ktui._adapters.records.visitors import key_refusal
+    from ktui.adapters.records.visitors import key_refusal
 
     headers = tuple(header for key in keys for header in key.record.headers)
     if key_refusal(target.visitor_masks(target.mask_rules), topic, headers):

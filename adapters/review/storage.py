@@ -8,27 +8,27 @@ from collections.abc import Callable, Sequence
 from functools import partial
 from typing import Final
 
-from ktui._adapters.client.client import KafkaClient
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.requests.log_dirs import LogDirs, describe_log_dirs
-from ktui._adapters.client.requests.topic_configs import TOPICS_PER_REQUEST
-from ktui._adapters.client.requests.topic_settings import fetch_parsed_configs
-from ktui._adapters.cluster.model import (
+from ktui.adapters.client.client import KafkaClient
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.requests.log_dirs import LogDirs, describe_log_dirs
+from ktui.adapters.client.requests.topic_configs import TOPICS_PER_REQUEST
+from ktui.adapters.client.requests.topic_settings import fetch_parsed_configs
+from ktui.adapters.cluster.model import (
     HIDDEN_TOPICS,
     ClusterSnapshot,
     DiskSizes,
     ReadFailure,
     broker_location,
 )
-from ktui._adapters.common.errors import AdapterError, FailureKind
-from ktui._adapters.groups.reading import batches
-from ktui._adapters.polling.hidden_topics import (
+from ktui.adapters.common.errors import AdapterError, FailureKind
+from ktui.adapters.groups.reading import batches
+from ktui.adapters.polling.hidden_topics import (
     classify_missing_in_batches,
     hidden_topics_message,
     unlisted_names,
 )
-from ktui._adapters.review.facts import TopicFacts
-from ktui._adapters.review.log_config import KEYS, parse_log_config
+from ktui.adapters.review.facts import TopicFacts
+from ktui.adapters.review.log_config import KEYS, parse_log_config
 
 _INCOMPLETE_CONFIGS: Final = "the server does not report the topic's retention and segment configs"
 

@@ -11,10 +11,10 @@ import re
 from collections.abc import Iterator
 from typing import Final
 
-from ktui._adapters.dlq.names import may_be_dead_letter_topic
-from ktui._adapters.review.facts import LARGE_TOPIC_BYTES, ClusterFacts, GroupPosition, TopicFacts
-from ktui._adapters.review.model import HOUR_MS, Finding, FindingKind, Unchecked, Usage
-from ktui._adapters.topic_users.model import TopicUser, UserKind
+from ktui.adapters.dlq.names import may_be_dead_letter_topic
+from ktui.adapters.review.facts import LARGE_TOPIC_BYTES, ClusterFacts, GroupPosition, TopicFacts
+from ktui.adapters.review.model import HOUR_MS, Finding, FindingKind, Unchecked, Usage
+from ktui.adapters.topic_users.model import TopicUser, UserKind
 
 _MIN_FETCHED_SHARE: Final = 0.1
 """The share of a topic's incoming bytes that must be fetched to prove a consumer. Less is somebody browsing."""

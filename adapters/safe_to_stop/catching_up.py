@@ -9,16 +9,16 @@ from functools import partial
 from itertools import islice
 from typing import Final, TypeAlias
 
-from ktui._adapters.client.client import KafkaClient
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.connections.pool import BrokerPool
-from ktui._adapters.client.connections.response_times import timed
-from ktui._adapters.client.requests.log_dirs import describe_log_dirs
-from ktui._adapters.cluster.model import ClusterSnapshot
-from ktui._adapters.cluster.partitions import partition_at
-from ktui._adapters.common.errors import AdapterError
-from ktui._adapters.safe_to_stop.model import StopAssessment, StopVerdict, UnsafeReason
-from ktui._frozen import frozen
+from ktui.adapters.client.client import KafkaClient
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.connections.response_times import timed
+from ktui.adapters.client.requests.log_dirs import describe_log_dirs
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.cluster.partitions import partition_at
+from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.safe_to_stop.model import StopAssessment, StopVerdict, UnsafeReason
+from ktui.frozen import frozen
 
 MAX_MEASURED_PARTITIONS: Final = 5_000
 """The maximum number of partitions measured for each blocking reason."""

@@ -10,13 +10,13 @@ from collections.abc import Collection, Iterator, Mapping
 from dataclasses import replace
 from typing import Final, TypeAlias
 
-from ktui._adapters.client.client import KafkaClient
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.connections.pool import BrokerPool
-from ktui._adapters.client.requests.topic_partitions import describe_topic_partitions
-from ktui._adapters.common.errors import AdapterError
-from ktui._adapters.safe_to_stop.model import ReasonKind, StopAssessment, StopVerdict, UnsafeReason
-from ktui._adapters.safe_to_stop.survey import merge_partitions, merge_reasons
+from ktui.adapters.client.client import KafkaClient
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.requests.topic_partitions import describe_topic_partitions
+from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.safe_to_stop.model import ReasonKind, StopAssessment, StopVerdict, UnsafeReason
+from ktui.adapters.safe_to_stop.survey import merge_partitions, merge_reasons
 
 MAX_ELR_TOPICS: Final = 1_000
 """The maximum number of topics whose eligible leader replicas are requested."""

@@ -9,16 +9,16 @@ from functools import partial
 from itertools import islice
 from typing import Final
 
-from ktui._adapters.client.client import KafkaClient
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.protocol.error_codes import ErrorCode, describe_error_code
-from ktui._adapters.client.requests.log_dirs import describe_log_dirs
-from ktui._adapters.cluster.partitions import NO_LEADER, partition_at
-from ktui._adapters.cluster.topics import TopicMap
-from ktui._adapters.common.errors import AdapterError
-from ktui._adapters.safe_to_stop.catching_up import MAX_MEASURED_PARTITIONS
-from ktui._adapters.safe_to_stop.model import StopAssessment, StopVerdict, UnsafeReason
-from ktui._adapters.safe_to_stop.survey import merge_partitions
+from ktui.adapters.client.client import KafkaClient
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.protocol.error_codes import ErrorCode, describe_error_code
+from ktui.adapters.client.requests.log_dirs import describe_log_dirs
+from ktui.adapters.cluster.partitions import NO_LEADER, partition_at
+from ktui.adapters.cluster.topics import TopicMap
+from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.safe_to_stop.catching_up import MAX_MEASURED_PARTITIONS
+from ktui.adapters.safe_to_stop.model import StopAssessment, StopVerdict, UnsafeReason
+from ktui.adapters.safe_to_stop.survey import merge_partitions
 
 _FAILED: Final = describe_error_code(ErrorCode.KAFKA_STORAGE_ERROR)
 

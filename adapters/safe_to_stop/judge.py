@@ -7,11 +7,11 @@ from dataclasses import replace
 from itertools import chain
 from typing import Final
 
-from ktui._adapters.cluster.broker_shares import EMPTY_SHARE
-from ktui._adapters.cluster.model import BrokerState, ClusterSnapshot, Mode
-from ktui._adapters.cluster.problems.node_states import NodeCondition, brokers_in
-from ktui._adapters.safe_to_stop.majority import CONTROLLERS_UNKNOWN, ControllerQuorum, controller_quorum
-from ktui._adapters.safe_to_stop.model import (
+from ktui.adapters.cluster.broker_shares import EMPTY_SHARE
+from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, Mode
+from ktui.adapters.cluster.problems.node_states import NodeCondition, brokers_in
+from ktui.adapters.safe_to_stop.majority import CONTROLLERS_UNKNOWN, ControllerQuorum, controller_quorum
+from ktui.adapters.safe_to_stop.model import (
     MissingEvidence,
     NodeRole,
     Precondition,
@@ -20,7 +20,7 @@ from ktui._adapters.safe_to_stop.model import (
     StopVerdict,
     UnsafeReason,
 )
-from ktui._adapters.safe_to_stop.preconditions import (
+from ktui.adapters.safe_to_stop.preconditions import (
     VERIFIED,
     Blocks,
     ProbeResults,
@@ -28,7 +28,7 @@ from ktui._adapters.safe_to_stop.preconditions import (
     check_cluster,
     unverified_blocks,
 )
-from ktui._adapters.safe_to_stop.survey import StopSurvey, merge_reasons, sort_by_severity
+from ktui.adapters.safe_to_stop.survey import StopSurvey, merge_reasons, sort_by_severity
 
 _NO_LISTENER: Final = "the broker is running, but lacks ktui's listener; connect through another one"
 

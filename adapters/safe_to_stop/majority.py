@@ -5,12 +5,12 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import Final
 
-from ktui._adapters.cluster.model import ClusterSnapshot, Mode, QuorumReplica
-from ktui._adapters.cluster.problems.controllers import confirmed_down_controllers, quorum_majority
-from ktui._adapters.cluster.problems.quorum_lag import has_current_log
-from ktui._adapters.cluster.problems.quorum_replicas import controllers_to_add, replaced_voters
-from ktui._adapters.safe_to_stop.model import MissingEvidence, ReasonKind, UnsafeReason
-from ktui._frozen import frozen
+from ktui.adapters.cluster.model import ClusterSnapshot, Mode, QuorumReplica
+from ktui.adapters.cluster.problems.controllers import confirmed_down_controllers, quorum_majority
+from ktui.adapters.cluster.problems.quorum_lag import has_current_log
+from ktui.adapters.cluster.problems.quorum_replicas import controllers_to_add, replaced_voters
+from ktui.adapters.safe_to_stop.model import MissingEvidence, ReasonKind, UnsafeReason
+from ktui.frozen import frozen
 
 MAX_CAUGHT_UP_AGE_S: Final = 2.0
 """The time for which a voter counts as caught up. After the same time without a leader, voters start an election."""

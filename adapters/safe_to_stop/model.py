@@ -6,7 +6,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from enum import StrEnum
 from typing import Final
 
-from ktui._frozen import frozen
+from ktui.frozen import frozen
 
 
 class ReasonKind(StrEnum):

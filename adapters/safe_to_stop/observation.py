@@ -5,14 +5,14 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from typing import Final
 
-from ktui._adapters.cluster.broker_shares import EMPTY_SHARE
-from ktui._adapters.cluster.model import BrokerState, ClusterSnapshot, QuorumReplica
-from ktui._adapters.cluster.partitions import partition_at
-from ktui._adapters.cluster.problems.controllers import confirmed_down_controllers
-from ktui._adapters.cluster.problems.quorum_lag import has_current_log
-from ktui._adapters.problems.model import Problem, ProblemKind, Severity
-from ktui._adapters.safe_to_stop.model import MissingEvidence, StopAssessment
-from ktui._adapters.safe_to_stop.rolling_restart import RestartNodeState
+from ktui.adapters.cluster.broker_shares import EMPTY_SHARE
+from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, QuorumReplica
+from ktui.adapters.cluster.partitions import partition_at
+from ktui.adapters.cluster.problems.controllers import confirmed_down_controllers
+from ktui.adapters.cluster.problems.quorum_lag import has_current_log
+from ktui.adapters.problems.model import Problem, ProblemKind, Severity
+from ktui.adapters.safe_to_stop.model import MissingEvidence, StopAssessment
+from ktui.adapters.safe_to_stop.rolling_restart import RestartNodeState
 
 CONTROLLER_TIMEOUT_S: Final = 2.5
 """The time without a fetch after which a controller counts as down. It normally fetches twice per second."""

@@ -9,18 +9,18 @@ from __future__ import annotations
 from collections.abc import Collection, Mapping
 from typing import Final, TypeAlias
 
-from ktui._adapters.cluster.broker_shares import EMPTY_SHARE
-from ktui._adapters.cluster.model import (
+from ktui.adapters.cluster.broker_shares import EMPTY_SHARE
+from ktui.adapters.cluster.model import (
     HIDDEN_TOPICS,
     NO_TOPICS_RETURNED,
     NO_ZOOKEEPER,
     ClusterSnapshot,
     Mode,
 )
-from ktui._adapters.polling.mode_and_log_dirs import ReassignmentsPoller
-from ktui._adapters.safe_to_stop.majority import CONTROLLERS_UNKNOWN, ControllerQuorum
-from ktui._adapters.safe_to_stop.model import MissingEvidence, Precondition, ReasonKind, UnsafeReason
-from ktui._frozen import frozen
+from ktui.adapters.polling.mode_and_log_dirs import ReassignmentsPoller
+from ktui.adapters.safe_to_stop.majority import CONTROLLERS_UNKNOWN, ControllerQuorum
+from ktui.adapters.safe_to_stop.model import MissingEvidence, Precondition, ReasonKind, UnsafeReason
+from ktui.frozen import frozen
 
 Blocks: TypeAlias = tuple[UnsafeReason, ...]
 VERIFIED: Final[Blocks] = ()

@@ -11,24 +11,24 @@ from itertools import islice
 from math import inf
 from typing import TYPE_CHECKING, Final
 
-from ktui._adapters.client.client import KafkaClient
-from ktui._adapters.client.connections.blocking.policy import DeniedByPolicyError
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.connections.link import Link
-from ktui._adapters.client.connections.pool import BrokerPool
-from ktui._adapters.client.requests.api_versions import api_versions, detect_mode
-from ktui._adapters.client.requests.config_reader import config_reader_for, from_broker
-from ktui._adapters.client.requests.log_dirs import describe_log_dirs
-from ktui._adapters.client.requests.topic_settings import fetch_topic_settings
-from ktui._adapters.cluster.model import MIN_ISR, ClusterSnapshot, Mode
-from ktui._adapters.common.errors import AdapterError, AuthorizationError, FailureKind, NotSupportedError
-from ktui._adapters.polling.hidden_topics import (
+from ktui.adapters.client.client import KafkaClient
+from ktui.adapters.client.connections.blocking.policy import DeniedByPolicyError
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.requests.api_versions import api_versions, detect_mode
+from ktui.adapters.client.requests.config_reader import config_reader_for, from_broker
+from ktui.adapters.client.requests.log_dirs import describe_log_dirs
+from ktui.adapters.client.requests.topic_settings import fetch_topic_settings
+from ktui.adapters.cluster.model import MIN_ISR, ClusterSnapshot, Mode
+from ktui.adapters.common.errors import AdapterError, AuthorizationError, FailureKind, NotSupportedError
+from ktui.adapters.polling.hidden_topics import (
     classify_missing_in_batches,
     hidden_topics_message,
     unlisted_names,
 )
-from ktui._adapters.safe_to_stop.model import MissingEvidence
-from ktui._adapters.safe_to_stop.preconditions import (
+from ktui.adapters.safe_to_stop.model import MissingEvidence
+from ktui.adapters.safe_to_stop.preconditions import (
     VERIFIED,
     Blocks,
     ProbeResults,
@@ -38,7 +38,7 @@ from ktui._adapters.safe_to_stop.preconditions import (
 )
 
 if TYPE_CHECKING:
-    from ktui._adapters.zookeeper.source import ZooKeeperSource
+    from ktui.adapters.zookeeper.source import ZooKeeperSource
 
 LISTING_MAX_AGE_S: Final = 60.0
 """The time for which a replica listing is reused. In a large cluster, each listing is megabytes."""

@@ -10,7 +10,7 @@ from dataclasses import field, replace
 from enum import StrEnum
 from typing import Final
 
-from ktui._frozen import frozen
+from ktui.frozen import frozen
 
 SETTLE_TIME_S: Final = 10.0
 """The time after which the reported state of a restarted broker is trusted.

@@ -14,41 +14,41 @@ from dataclasses import replace
 from functools import partial, reduce
 from typing import Final
 
-from ktui._adapters.client.client import KafkaClient
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.connections.pool import BrokerPool
-from ktui._adapters.client.requests.describe_quorum import describe_quorum
-from ktui._adapters.client.requests.metadata.decoder import MetadataDecoder
-from ktui._adapters.client.requests.metadata.request import fetch_metadata
-from ktui._adapters.cluster.events import TopicState
-from ktui._adapters.cluster.model import BrokerState, ClusterSnapshot, Mode
-from ktui._adapters.cluster.partitions import (
+from ktui.adapters.client.client import KafkaClient
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.requests.describe_quorum import describe_quorum
+from ktui.adapters.client.requests.metadata.decoder import MetadataDecoder
+from ktui.adapters.client.requests.metadata.request import fetch_metadata
+from ktui.adapters.cluster.events import TopicState
+from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, Mode
+from ktui.adapters.cluster.partitions import (
     Column,
     column,
     count_partitions,
     raw_column,
     with_leaders_and_isr,
 )
-from ktui._adapters.cluster.problems.quorum_replicas import with_combined_observers
-from ktui._adapters.cluster.replica_sets import intern_replicas, lookup_replicas
-from ktui._adapters.cluster.topics import Topic, TopicMap
-from ktui._adapters.common.errors import AdapterError, AuthorizationError, NoResponseError, NotSupportedError
-from ktui._adapters.common.steps import run_steps
-from ktui._adapters.polling.shared_addresses import SharedAddress, find_shared_addresses
-from ktui._adapters.safe_to_stop.catching_up import ReplicaGaps, measure_replica_gaps, with_catch_up_estimates
-from ktui._adapters.safe_to_stop.eligible import fetch_eligible_replicas, with_eligible
-from ktui._adapters.safe_to_stop.failed_replicas import without_failed_replicas
-from ktui._adapters.safe_to_stop.judge import assess_stop
-from ktui._adapters.safe_to_stop.majority import CONTROLLERS_UNKNOWN
-from ktui._adapters.safe_to_stop.model import (
+from ktui.adapters.cluster.problems.quorum_replicas import with_combined_observers
+from ktui.adapters.cluster.replica_sets import intern_replicas, lookup_replicas
+from ktui.adapters.cluster.topics import Topic, TopicMap
+from ktui.adapters.common.errors import AdapterError, AuthorizationError, NoResponseError, NotSupportedError
+from ktui.adapters.common.steps import run_steps
+from ktui.adapters.polling.shared_addresses import SharedAddress, find_shared_addresses
+from ktui.adapters.safe_to_stop.catching_up import ReplicaGaps, measure_replica_gaps, with_catch_up_estimates
+from ktui.adapters.safe_to_stop.eligible import fetch_eligible_replicas, with_eligible
+from ktui.adapters.safe_to_stop.failed_replicas import without_failed_replicas
+from ktui.adapters.safe_to_stop.judge import assess_stop
+from ktui.adapters.safe_to_stop.majority import CONTROLLERS_UNKNOWN
+from ktui.adapters.safe_to_stop.model import (
     MissingEvidence,
     NodeRole,
     StopAssessment,
     StopVerdict,
     UnsafeReason,
 )
-from ktui._adapters.safe_to_stop.preconditions import unverified_blocks
-from ktui._adapters.safe_to_stop.probes import StopProbes
+from ktui.adapters.safe_to_stop.preconditions import unverified_blocks
+from ktui.adapters.safe_to_stop.probes import StopProbes
 
 RECHECK_DELAY_S: Final = 2.5
 """The delay between two checks. It is longer than a controller may be silent and still count as caught up."""

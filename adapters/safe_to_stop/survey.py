@@ -12,11 +12,11 @@ from dataclasses import replace
 from itertools import chain
 from typing import Final, TypeAlias
 
-from ktui._adapters.cluster.partitions import Column, joined_columns
-from ktui._adapters.cluster.replica_sets import lookup_replicas
-from ktui._adapters.cluster.topics import Topic, TopicMap, TopicSettings
-from ktui._adapters.safe_to_stop.model import MissingEvidence, ReasonKind, UnsafeReason
-from ktui._frozen import frozen
+from ktui.adapters.cluster.partitions import Column, joined_columns
+from ktui.adapters.cluster.replica_sets import lookup_replicas
+from ktui.adapters.cluster.topics import Topic, TopicMap, TopicSettings
+from ktui.adapters.safe_to_stop.model import MissingEvidence, ReasonKind, UnsafeReason
+from ktui.frozen import frozen
 
 _NO_BROKERS: Final = frozenset[int]()
 _SEVERITY_ORDER: Final = {kind: rank for rank, kind in enumerate(ReasonKind)}

@@ -14,14 +14,14 @@ from itertools import cycle
 from pathlib import Path
 from typing import Any, Final
 
-from ktui._adapters.sandbox import servers
-from ktui._adapters.sandbox.artifacts.downloads import class_path
-from ktui._adapters.sandbox.artifacts.java import find_java
-from ktui._adapters.sandbox.connect.sample_connectors import create_sample_connectors
-from ktui._adapters.sandbox.connect.worker_properties import RELEASE as CONNECT_RELEASE
-from ktui._adapters.sandbox.errors import NodeFailedError, SandboxError
-from ktui._adapters.sandbox.launch import Runtime
-from ktui._adapters.sandbox.layout import (
+from ktui.adapters.sandbox import servers
+from ktui.adapters.sandbox.artifacts.downloads import class_path
+from ktui.adapters.sandbox.artifacts.java import find_java
+from ktui.adapters.sandbox.connect.sample_connectors import create_sample_connectors
+from ktui.adapters.sandbox.connect.worker_properties import RELEASE as CONNECT_RELEASE
+from ktui.adapters.sandbox.errors import NodeFailedError, SandboxError
+from ktui.adapters.sandbox.launch import Runtime
+from ktui.adapters.sandbox.layout import (
     LOCK_FILE,
     check_new,
     check_spec,
@@ -38,23 +38,23 @@ from ktui._adapters.sandbox.layout import (
     with_workers,
     without_zookeeper,
 )
-from ktui._adapters.sandbox.locked_jars import release_name
-from ktui._adapters.sandbox.metrics_agents import AGENT_RELEASES, metrics_url
-from ktui._adapters.sandbox.nodes import faults, processes
-from ktui._adapters.sandbox.nodes.guardian import GuardianPipe
-from ktui._adapters.sandbox.nodes.lock_files import locked
-from ktui._adapters.sandbox.nodes.ports import claim_ports
-from ktui._adapters.sandbox.nodes.processes import ProcessState
-from ktui._adapters.sandbox.properties import check_properties
-from ktui._adapters.sandbox.releases import VERSIONS, can_migrate, exact_version
-from ktui._adapters.sandbox.security.scram import create_scram_users
-from ktui._adapters.sandbox.security.secured_files import (
+from ktui.adapters.sandbox.locked_jars import release_name
+from ktui.adapters.sandbox.metrics_agents import AGENT_RELEASES, metrics_url
+from ktui.adapters.sandbox.nodes import faults, processes
+from ktui.adapters.sandbox.nodes.guardian import GuardianPipe
+from ktui.adapters.sandbox.nodes.lock_files import locked
+from ktui.adapters.sandbox.nodes.ports import claim_ports
+from ktui.adapters.sandbox.nodes.processes import ProcessState
+from ktui.adapters.sandbox.properties import check_properties
+from ktui.adapters.sandbox.releases import VERSIONS, can_migrate, exact_version
+from ktui.adapters.sandbox.security.scram import create_scram_users
+from ktui.adapters.sandbox.security.secured_files import (
     connection_methods,
     ensure_security_files,
     read_passwords,
 )
-from ktui._adapters.sandbox.servers import StartedServer
-from ktui._adapters.sandbox.spec import (
+from ktui.adapters.sandbox.servers import StartedServer
+from ktui.adapters.sandbox.spec import (
     HOST,
     FaultAction,
     NodeState,
@@ -64,8 +64,8 @@ from ktui._adapters.sandbox.spec import (
     SandboxSpec,
     SandboxStatus,
 )
-from ktui._adapters.sandbox.state import Node, SandboxState, load_state, save_state
-from ktui._adapters.sandbox.storage import (
+from ktui.adapters.sandbox.state import Node, SandboxState, load_state, save_state
+from ktui.adapters.sandbox.storage import (
     empty_storage,
     format_migrating_controller,
     format_storage,

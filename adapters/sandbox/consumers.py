@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 from typing import Any, Final
 
-from ktui._frozen import frozen
+from ktui.frozen import frozen
 
 _MAX_POLL_INTERVAL_MS: Final = 24 * 3_600_000
 """The time that a member may go without polling. It is long so that the stalled consumer stays in its group."""

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from ktui._adapters.common.errors import AdapterError
-from ktui._adapters.common.extras import requires_extra
+from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.common.extras import requires_extra
 
 
 class SandboxError(AdapterError):

@@ -8,14 +8,14 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Final
 
-from ktui._adapters.sandbox.artifacts.class_archives import archive_flags
-from ktui._adapters.sandbox.artifacts.java import Java
-from ktui._adapters.sandbox.layout import config_file, log_file, node_temp_dir
-from ktui._adapters.sandbox.metrics_agents import agent_flags
-from ktui._adapters.sandbox.nodes.processes import AFTER_MARKER, MARKER
-from ktui._adapters.sandbox.spec import Role, SandboxMode
-from ktui._adapters.sandbox.state import Node
-from ktui._frozen import frozen
+from ktui.adapters.sandbox.artifacts.class_archives import archive_flags
+from ktui.adapters.sandbox.artifacts.java import Java
+from ktui.adapters.sandbox.layout import config_file, log_file, node_temp_dir
+from ktui.adapters.sandbox.metrics_agents import agent_flags
+from ktui.adapters.sandbox.nodes.processes import AFTER_MARKER, MARKER
+from ktui.adapters.sandbox.spec import Role, SandboxMode
+from ktui.adapters.sandbox.state import Node
+from ktui.frozen import frozen
 
 HEAP_MB: Final = {Role.BROKER: 160, Role.CONTROLLER: 96, Role.ZOOKEEPER: 64, Role.CONNECT: 256}
 

@@ -14,12 +14,12 @@ from typing import Final
 
 import platformdirs
 
-from ktui._adapters.sandbox.errors import SandboxError
-from ktui._adapters.sandbox.listeners import DIRECTORY as SECURITY_FOLDER
-from ktui._adapters.sandbox.listeners import LISTENERS
-from ktui._adapters.sandbox.releases import has_dynamic_quorum, resolve_version
-from ktui._adapters.sandbox.spec import HOST, MAX_NODES, Role, SandboxMode, SandboxSpec
-from ktui._adapters.sandbox.state import FIRST_CONTROLLER, STATE_FILE, Node, SandboxState
+from ktui.adapters.sandbox.errors import SandboxError
+from ktui.adapters.sandbox.listeners import DIRECTORY as SECURITY_FOLDER
+from ktui.adapters.sandbox.listeners import LISTENERS
+from ktui.adapters.sandbox.releases import has_dynamic_quorum, resolve_version
+from ktui.adapters.sandbox.spec import HOST, MAX_NODES, Role, SandboxMode, SandboxSpec
+from ktui.adapters.sandbox.state import FIRST_CONTROLLER, STATE_FILE, Node, SandboxState
 
 LOCK_FILE: Final = ".lock"
 _SUBDIRECTORIES: Final = ("data", "logs", "config", "tmp", SECURITY_FOLDER)

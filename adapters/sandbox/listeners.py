@@ -6,9 +6,9 @@ from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Final
 
-from ktui._adapters.sandbox.spec import SandboxMode, SandboxSecurity
-from ktui._adapters.sandbox.state import Node, SandboxState
-from ktui._frozen import frozen
+from ktui.adapters.sandbox.spec import SandboxMode, SandboxSecurity
+from ktui.adapters.sandbox.state import Node, SandboxState
+from ktui.frozen import frozen
 
 ADMIN: Final = "admin"
 """The name of the super user. Unauthenticated clients are super users too."""

@@ -7,8 +7,8 @@ import tomllib
 from importlib.resources import files
 from pathlib import Path, PurePosixPath
 
-from ktui._adapters.sandbox.releases import NEWEST
-from ktui._frozen import frozen
+from ktui.adapters.sandbox.releases import NEWEST
+from ktui.frozen import frozen
 
 
 def release_name(version: str) -> str:
@@ -53,7 +53,7 @@ class LockedJar:
 
 def locked_jars(release: str) -> tuple[LockedJar, ...]:
     """Return the jars of a release in class path order."""
-    text = files("ktui._adapters.sandbox").joinpath("locks", f"{release}.lock.toml").read_text("utf-8")
+    text = files("ktui.adapters.sandbox").joinpath("locks", f"{release}.lock.toml").read_text("utf-8")
     return parse_lock_file(text)
 
 

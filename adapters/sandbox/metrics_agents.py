@@ -6,8 +6,8 @@ from collections.abc import Sequence
 from pathlib import Path
 from typing import Final
 
-from ktui._adapters.sandbox.spec import HOST, MetricsAgent
-from ktui._adapters.sandbox.state import Node
+from ktui.adapters.sandbox.spec import HOST, MetricsAgent
+from ktui.adapters.sandbox.state import Node
 
 AGENT_RELEASES: Final = {
     MetricsAgent.JMX_EXPORTER: "jmx-exporter-1.0.1",

@@ -7,12 +7,12 @@ from pathlib import Path
 from types import MappingProxyType
 from typing import Final
 
-from ktui._adapters.sandbox.errors import SandboxError
-from ktui._adapters.sandbox.layout import controller_servers, is_quorum_dynamic, node_data_dir, role_addresses
-from ktui._adapters.sandbox.listeners import LISTENERS, authorizer_settings, listener_ports, listener_settings
-from ktui._adapters.sandbox.metrics_agents import reporter_settings
-from ktui._adapters.sandbox.spec import HOST, Role, SandboxSecurity
-from ktui._adapters.sandbox.state import Node, SandboxState
+from ktui.adapters.sandbox.errors import SandboxError
+from ktui.adapters.sandbox.layout import controller_servers, is_quorum_dynamic, node_data_dir, role_addresses
+from ktui.adapters.sandbox.listeners import LISTENERS, authorizer_settings, listener_ports, listener_settings
+from ktui.adapters.sandbox.metrics_agents import reporter_settings
+from ktui.adapters.sandbox.spec import HOST, Role, SandboxSecurity
+from ktui.adapters.sandbox.state import Node, SandboxState
 
 MANAGED_PROPERTIES: Final = frozenset({
     "process.roles", "node.id", "broker.id", "listeners", "advertised.listeners", "controller.listener.names",

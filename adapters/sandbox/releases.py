@@ -7,8 +7,8 @@ from collections.abc import Mapping
 from types import MappingProxyType
 from typing import Final
 
-from ktui._adapters.sandbox.errors import SandboxError
-from ktui._adapters.sandbox.spec import SandboxMode, SandboxSecurity, SandboxSpec
+from ktui.adapters.sandbox.errors import SandboxError
+from ktui.adapters.sandbox.spec import SandboxMode, SandboxSecurity, SandboxSpec
 
 NEWEST: Final[Mapping[SandboxMode, str]] = MappingProxyType(
     {SandboxMode.KRAFT: "4.4.0", SandboxMode.ZOOKEEPER: "3.9.2"}

@@ -9,21 +9,21 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Final
 
-from ktui._adapters.sandbox.artifacts.class_archives import cache_recorded_archive, is_recording
-from ktui._adapters.sandbox.errors import NodeFailedError
-from ktui._adapters.sandbox.launch import Runtime, server_command, server_environment
-from ktui._adapters.sandbox.layout import log_file, node_temp_dir
-from ktui._adapters.sandbox.nodes import faults, processes
-from ktui._adapters.sandbox.nodes.log_excerpts import error_excerpt, log_size, read_log_tail
-from ktui._adapters.sandbox.nodes.processes import ProcessState
-from ktui._adapters.sandbox.nodes.readiness import (
+from ktui.adapters.sandbox.artifacts.class_archives import cache_recorded_archive, is_recording
+from ktui.adapters.sandbox.errors import NodeFailedError
+from ktui.adapters.sandbox.launch import Runtime, server_command, server_environment
+from ktui.adapters.sandbox.layout import log_file, node_temp_dir
+from ktui.adapters.sandbox.nodes import faults, processes
+from ktui.adapters.sandbox.nodes.log_excerpts import error_excerpt, log_size, read_log_tail
+from ktui.adapters.sandbox.nodes.processes import ProcessState
+from ktui.adapters.sandbox.nodes.readiness import (
     brokers_known_to,
     is_listening,
     is_worker_ready,
     is_zookeeper_ready,
 )
-from ktui._adapters.sandbox.spec import HOST, Role
-from ktui._adapters.sandbox.state import Node
+from ktui.adapters.sandbox.spec import HOST, Role
+from ktui.adapters.sandbox.state import Node
 
 Progress = Callable[[str], None]
 

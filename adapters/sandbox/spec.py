@@ -9,7 +9,7 @@ from pathlib import Path
 from types import MappingProxyType
 from typing import Final
 
-from ktui._frozen import frozen
+from ktui.frozen import frozen
 
 HOST: Final = "127.0.0.1"
 DEFAULT_BROKERS: Final = 3

@@ -7,10 +7,10 @@ from dataclasses import asdict, field, replace
 from pathlib import Path
 from typing import Any, Final
 
-from ktui._adapters.common.atomic_file import write_atomically
-from ktui._adapters.sandbox.errors import SandboxError
-from ktui._adapters.sandbox.spec import MetricsAgent, Role, SandboxMode, SandboxSecurity, SandboxSpec
-from ktui._frozen import frozen
+from ktui.adapters.common.atomic_file import write_atomically
+from ktui.adapters.sandbox.errors import SandboxError
+from ktui.adapters.sandbox.spec import MetricsAgent, Role, SandboxMode, SandboxSecurity, SandboxSpec
+from ktui.frozen import frozen
 
 STATE_FILE: Final = "sandbox.json"
 FIRST_CONTROLLER: Final = 101

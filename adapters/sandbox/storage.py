@@ -14,14 +14,14 @@ from collections.abc import Sequence
 from pathlib import Path
 from typing import Final
 
-from ktui._adapters.sandbox.connect.worker_properties import worker_properties
-from ktui._adapters.sandbox.errors import SandboxError
-from ktui._adapters.sandbox.launch import Runtime, java_command, server_environment
-from ktui._adapters.sandbox.layout import config_file, is_quorum_dynamic, node_data_dir
-from ktui._adapters.sandbox.properties import properties_text, server_properties, zookeeper_properties
-from ktui._adapters.sandbox.security.secured_files import read_passwords
-from ktui._adapters.sandbox.spec import HOST, Role, SandboxMode
-from ktui._adapters.sandbox.state import Node, SandboxState
+from ktui.adapters.sandbox.connect.worker_properties import worker_properties
+from ktui.adapters.sandbox.errors import SandboxError
+from ktui.adapters.sandbox.launch import Runtime, java_command, server_environment
+from ktui.adapters.sandbox.layout import config_file, is_quorum_dynamic, node_data_dir
+from ktui.adapters.sandbox.properties import properties_text, server_properties, zookeeper_properties
+from ktui.adapters.sandbox.security.secured_files import read_passwords
+from ktui.adapters.sandbox.spec import HOST, Role, SandboxMode
+from ktui.adapters.sandbox.state import Node, SandboxState
 
 _META_PROPERTIES: Final = "meta.properties"
 _FORMAT_TIMEOUT_S: Final = 120

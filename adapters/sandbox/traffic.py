@@ -14,9 +14,9 @@ from collections.abc import Callable, Coroutine, Iterator, Sequence
 from functools import partial
 from typing import TYPE_CHECKING, Any, Final
 
-from ktui._adapters.sandbox.consumers import SAMPLE_CONSUMERS, commit_partial_offsets, consume_forever
-from ktui._adapters.sandbox.errors import SandboxError
-from ktui._frozen import frozen
+from ktui.adapters.sandbox.consumers import SAMPLE_CONSUMERS, commit_partial_offsets, consume_forever
+from ktui.adapters.sandbox.errors import SandboxError
+from ktui.frozen import frozen
 
 if TYPE_CHECKING:
     from concurrent.futures import Future

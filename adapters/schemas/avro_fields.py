@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Any
 
-from ktui._adapters.schemas.field import SchemaField, default_text
+from ktui.adapters.schemas.field import SchemaField, default_text
 
 
 def avro_fields(schema: Any, path: str = "") -> Iterator[tuple[str, SchemaField]]:

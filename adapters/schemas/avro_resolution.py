@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import Any, Final
 
-from ktui._adapters.schemas.avro_fields import branch_path, format_avro_type
+from ktui.adapters.schemas.avro_fields import branch_path, format_avro_type
 
 _PROMOTIONS: Final = {
     "int": ("long", "float", "double"),

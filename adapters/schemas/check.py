@@ -8,14 +8,14 @@ from dataclasses import replace
 from itertools import chain
 from typing import Any, Final
 
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.common.text_files import parse_commented_json
-from ktui._adapters.records.decoding.registry_client import RegistryError, RegistryNotFoundError, Schema
-from ktui._adapters.schemas.avro_fields import avro_fields
-from ktui._adapters.schemas.avro_resolution import find_incompatibilities
-from ktui._adapters.schemas.difference import diff_fields, parse_schema_fields, version_fields
-from ktui._adapters.schemas.subjects import SchemaReference, SchemaVerdict, SchemaVersion, SubjectRegistry
-from ktui._frozen import frozen
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.common.text_files import parse_commented_json
+from ktui.adapters.records.decoding.registry_client import RegistryError, RegistryNotFoundError, Schema
+from ktui.adapters.schemas.avro_fields import avro_fields
+from ktui.adapters.schemas.avro_resolution import find_incompatibilities
+from ktui.adapters.schemas.difference import diff_fields, parse_schema_fields, version_fields
+from ktui.adapters.schemas.subjects import SchemaReference, SchemaVerdict, SchemaVersion, SubjectRegistry
+from ktui.frozen import frozen
 
 TRANSITIVE: Final = "_TRANSITIVE"
 _DESCRIPTION: Final = re.compile(r"""description\s*:\s*(['"])(.+?)\1\s*(?:,\s*additionalInfo|})""", re.DOTALL)
@@ -101,7 +101,7 @@ def _validate_locally(kind: str, text: str, uses: Sequence[SchemaReference]) -> 
     if kind != "AVRO" or uses:
         return
     try:
-        from ktui._adapters.records.decoding import avro
+        from ktui.adapters.records.decoding import avro
     except ImportError:
         return  # Without the `registry` extra, validation is less strict.
     try:

@@ -4,16 +4,16 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.common.extras import requires_extra
-from ktui._adapters.common.text_files import parse_commented_json
-from ktui._adapters.records.decoding.registry_client import JSON, PROTOBUF
-from ktui._adapters.schemas.avro_fields import avro_fields, format_avro_type
-from ktui._adapters.schemas.field import SchemaField
-from ktui._adapters.schemas.json_schema_fields import json_schema_fields
-from ktui._adapters.schemas.protobuf_fields import protobuf_fields
-from ktui._adapters.schemas.subjects import SchemaVersion
-from ktui._frozen import frozen
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.common.extras import requires_extra
+from ktui.adapters.common.text_files import parse_commented_json
+from ktui.adapters.records.decoding.registry_client import JSON, PROTOBUF
+from ktui.adapters.schemas.avro_fields import avro_fields, format_avro_type
+from ktui.adapters.schemas.field import SchemaField
+from ktui.adapters.schemas.json_schema_fields import json_schema_fields
+from ktui.adapters.schemas.protobuf_fields import protobuf_fields
+from ktui.adapters.schemas.subjects import SchemaVersion
+from ktui.frozen import frozen
 
 
 @frozen

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import json
 
-from ktui._frozen import frozen
+from ktui.frozen import frozen
 
 
 @frozen

@@ -6,7 +6,7 @@ import json
 from collections.abc import Iterator
 from typing import Any, Final
 
-from ktui._adapters.schemas.field import SchemaField, default_text
+from ktui.adapters.schemas.field import SchemaField, default_text
 
 _COMBINATORS: Final = ("allOf", "anyOf", "oneOf")
 _CONSTRAINTS: Final = (

@@ -8,14 +8,14 @@ from contextlib import suppress
 from functools import partial
 from typing import Final, NamedTuple
 
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.common.decoded_text import RecordPart
-from ktui._adapters.common.errors import AdapterError
-from ktui._adapters.common.schema_file import find_schema_file
-from ktui._adapters.common.schema_ids import ID_HEADERS, has_schema_prefix
-from ktui._adapters.records.decoding.registry_client import RegistryClient
-from ktui._adapters.records.writing.new_records import NewRecord
-from ktui._adapters.schemas.subjects import NotInRegistryError, call_registry
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.decoded_text import RecordPart
+from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.common.schema_file import find_schema_file
+from ktui.adapters.common.schema_ids import ID_HEADERS, has_schema_prefix
+from ktui.adapters.records.decoding.registry_client import RegistryClient
+from ktui.adapters.records.writing.new_records import NewRecord
+from ktui.adapters.schemas.subjects import NotInRegistryError, call_registry
 
 _LOOKUP_TIMEOUT_S: Final = 3.0
 

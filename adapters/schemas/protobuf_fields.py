@@ -6,8 +6,8 @@ from collections.abc import Iterable, Iterator
 from itertools import groupby
 from typing import Any
 
-from ktui._adapters.records.decoding.registry_client import is_base64
-from ktui._adapters.schemas.field import SchemaField
+from ktui.adapters.records.decoding.registry_client import is_base64
+from ktui.adapters.schemas.field import SchemaField
 
 
 def protobuf_fields(text: str) -> Iterator[tuple[str, SchemaField]]:
@@ -45,7 +45,7 @@ def to_proto_text(text: str) -> str:
 
 def _parse_descriptor(text: str) -> Any:
     """Parse `.proto` text or a base64 descriptor into a file descriptor."""
-    from ktui._adapters.records.decoding.proto_text import deserialize_descriptor, parse_proto
+    from ktui.adapters.records.decoding.proto_text import deserialize_descriptor, parse_proto
 
     return deserialize_descriptor(text) if is_base64(text) else parse_proto(text)
 

@@ -6,8 +6,8 @@ import re
 from collections.abc import Sequence
 from typing import Final
 
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.schemas.subjects import SchemaReference, SubjectRegistry
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.schemas.subjects import SchemaReference, SubjectRegistry
 
 _REFERENCE_PATTERN: Final = re.compile(r"(?P<name>.+)=(?P<subject>[^=]+?)(?::(?P<number>\d+))?")
 

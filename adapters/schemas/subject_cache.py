@@ -10,17 +10,17 @@ from functools import partial
 from typing import Any, Final, NamedTuple
 from uuid import UUID
 
-from ktui._adapters.common.errors import AdapterError, ConfigError
-from ktui._adapters.records.decoding.registry_client import RegistryError, SchemaId
-from ktui._adapters.schemas.difference import FieldChange, diff_fields, version_fields
-from ktui._adapters.schemas.subjects import (
+from ktui.adapters.common.errors import AdapterError, ConfigError
+from ktui.adapters.records.decoding.registry_client import RegistryError, SchemaId
+from ktui.adapters.schemas.difference import FieldChange, diff_fields, version_fields
+from ktui.adapters.schemas.subjects import (
     SchemaSubject,
     SchemaVersion,
     SubjectRegistry,
     SubjectVersion,
     call_registry,
 )
-from ktui._frozen import frozen
+from ktui.frozen import frozen
 
 REFRESH_INTERVAL_S: Final = 30.0
 """The interval at which visible data is fetched again."""

@@ -10,12 +10,12 @@ from typing import Any, Final, NamedTuple, TypeVar
 from urllib.parse import quote
 from uuid import UUID
 
-from ktui._adapters.authentication.security import TlsSettings
-from ktui._adapters.common import daemon_thread
-from ktui._adapters.common.errors import AdapterError, ConnectionLostError, RequestError, UnknownOutcomeError
-from ktui._adapters.common.exact_json import dump_exact_json, parse_json_last_wins
-from ktui._adapters.records.decoding import json_text
-from ktui._adapters.records.decoding.registry_client import (
+from ktui.adapters.authentication.security import TlsSettings
+from ktui.adapters.common import daemon_thread
+from ktui.adapters.common.errors import AdapterError, ConnectionLostError, RequestError, UnknownOutcomeError
+from ktui.adapters.common.exact_json import dump_exact_json, parse_json_last_wins
+from ktui.adapters.records.decoding import json_text
+from ktui.adapters.records.decoding.registry_client import (
     PROTOBUF,
     Query,
     RegistryClient,
@@ -26,10 +26,10 @@ from ktui._adapters.records.decoding.registry_client import (
     RegistryResponseLostError,
     SchemaId,
 )
-from ktui._adapters.schemas.compatibility_levels import NO_COMPATIBILITY
-from ktui._adapters.schemas.protobuf_fields import to_proto_text
-from ktui._adapters.tunnels.tunnel import Tunnel
-from ktui._frozen import frozen
+from ktui.adapters.schemas.compatibility_levels import NO_COMPATIBILITY
+from ktui.adapters.schemas.protobuf_fields import to_proto_text
+from ktui.adapters.tunnels.tunnel import Tunnel
+from ktui.frozen import frozen
 
 T = TypeVar("T")
 _INCLUDE_DELETED: Final = (("deleted", "true"),)

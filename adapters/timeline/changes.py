@@ -9,11 +9,11 @@ from dataclasses import dataclass
 from functools import cached_property
 from typing import Final, TypeAlias
 
-from ktui._adapters.cluster.events import Stamp
-from ktui._adapters.cluster.replica_sets import lookup_replicas
-from ktui._adapters.common.formats import counted
-from ktui._adapters.timeline.entries import EntryCause, EntryValue, TimelineEntry, event_time
-from ktui._adapters.timeline.kinds import (
+from ktui.adapters.cluster.events import Stamp
+from ktui.adapters.cluster.replica_sets import lookup_replicas
+from ktui.adapters.common.formats import counted
+from ktui.adapters.timeline.entries import EntryCause, EntryValue, TimelineEntry, event_time
+from ktui.adapters.timeline.kinds import (
     ISR_KINDS,
     KIND_NUMBERS,
     KINDS,

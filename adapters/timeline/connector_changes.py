@@ -6,13 +6,13 @@ from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import field
 from typing import Final, NamedTuple, TypeAlias
 
-from ktui._adapters.cluster.events import Stamp
-from ktui._adapters.connectors.causes import summarize_trace
-from ktui._adapters.connectors.model import FAILED, TRANSIENT_STATES, Connector
-from ktui._adapters.timeline.entries import TimelineEntry
-from ktui._adapters.timeline.incident_tracker import IncidentTracker
-from ktui._adapters.timeline.kinds import EventKind
-from ktui._frozen import mutable
+from ktui.adapters.cluster.events import Stamp
+from ktui.adapters.connectors.causes import summarize_trace
+from ktui.adapters.connectors.model import FAILED, TRANSIENT_STATES, Connector
+from ktui.adapters.timeline.entries import TimelineEntry
+from ktui.adapters.timeline.incident_tracker import IncidentTracker
+from ktui.adapters.timeline.kinds import EventKind
+from ktui.frozen import mutable
 
 CONNECTOR_ITSELF: Final = -1
 """The task ID that stands for the connector itself."""

@@ -6,9 +6,9 @@ from collections.abc import Callable, Collection, Iterable
 from dataclasses import replace
 from typing import Final, TypeAlias
 
-from ktui._adapters.cluster.elections import UncleanElection
-from ktui._adapters.cluster.events import SourceName, Stamp
-from ktui._adapters.cluster.partitions import (
+from ktui.adapters.cluster.elections import UncleanElection
+from ktui.adapters.cluster.events import SourceName, Stamp
+from ktui.adapters.cluster.partitions import (
     Column,
     column,
     count_partitions,
@@ -16,13 +16,13 @@ from ktui._adapters.cluster.partitions import (
     partition_at,
     unpack_changed_rows,
 )
-from ktui._adapters.cluster.replica_sets import EMPTY_REPLICA_SET
-from ktui._adapters.cluster.source_topics import TopicDiff
-from ktui._adapters.cluster.topics import Topic
-from ktui._adapters.timeline.changes import ABSENT, ChangeBlock, ChangeBlockBuilder, ChangeRow
-from ktui._adapters.timeline.elections import ElectionTracker
-from ktui._adapters.timeline.kinds import KIND_NUMBERS, EventKind
-from ktui._adapters.timeline.partition_changes import (
+from ktui.adapters.cluster.replica_sets import EMPTY_REPLICA_SET
+from ktui.adapters.cluster.source_topics import TopicDiff
+from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.timeline.changes import ABSENT, ChangeBlock, ChangeBlockBuilder, ChangeRow
+from ktui.adapters.timeline.elections import ElectionTracker
+from ktui.adapters.timeline.kinds import KIND_NUMBERS, EventKind
+from ktui.adapters.timeline.partition_changes import (
     NO_CAUSES,
     PartitionTransition,
     PossibleCauses,
@@ -30,7 +30,7 @@ from ktui._adapters.timeline.partition_changes import (
     isr_transitions,
     leader_transitions,
 )
-from ktui._adapters.timeline.reassignments import ReassignmentDetector
+from ktui.adapters.timeline.reassignments import ReassignmentDetector
 
 RowSink: TypeAlias = tuple[Callable[[ChangeRow], None], int, int, int]
 """The destination of a change row: the function that appends it, the kind number, and the before and after values."""

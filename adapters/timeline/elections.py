@@ -11,15 +11,15 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping
 from typing import NamedTuple
 
-from ktui._adapters.cluster.elections import (
+from ktui.adapters.cluster.elections import (
     CandidatesByTopic,
     LeaderCandidates,
     UncleanByTopic,
     UncleanElection,
 )
-from ktui._adapters.cluster.partitions import NO_LEADER, Partition, partition_at
-from ktui._adapters.cluster.topics import Topic
-from ktui._adapters.timeline.kinds import EventKind
+from ktui.adapters.cluster.partitions import NO_LEADER, Partition, partition_at
+from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.timeline.kinds import EventKind
 
 
 class _LastOnlineState(NamedTuple):

@@ -8,8 +8,8 @@ from dataclasses import dataclass, field
 from functools import cached_property
 from itertools import accumulate
 
-from ktui._adapters.timeline.entries import EntryBatch, TimelineEntry, is_observed
-from ktui._adapters.timeline.kinds import EventKind
+from ktui.adapters.timeline.entries import EntryBatch, TimelineEntry, is_observed
+from ktui.adapters.timeline.kinds import EventKind
 
 
 @dataclass(frozen=True, eq=False)

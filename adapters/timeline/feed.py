@@ -7,9 +7,9 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 
-from ktui._adapters.cluster.broker_shares import Shares
-from ktui._adapters.cluster.elections import CandidatesByTopic, UncleanByTopic
-from ktui._adapters.cluster.events import (
+from ktui.adapters.cluster.broker_shares import Shares
+from ktui.adapters.cluster.elections import CandidatesByTopic, UncleanByTopic
+from ktui.adapters.cluster.events import (
     AclsChanged,
     ConfigsChanged,
     FeaturesChanged,
@@ -18,15 +18,15 @@ from ktui._adapters.cluster.events import (
     SourceState,
     Stamp,
 )
-from ktui._adapters.cluster.health import PartitionClass
-from ktui._adapters.cluster.model import ClusterSnapshot, Controller, Mode, Quorum
-from ktui._adapters.cluster.problems.replica_deficits import count_deficits
-from ktui._adapters.cluster.reducer_observer import ReducerObserver, TopicChangesBySource
-from ktui._adapters.cluster.source_states import SOURCE_PRIORITY, SourceStateStore
-from ktui._adapters.cluster.topics import TopicSettings
-from ktui._adapters.common.errors import FailureKind
-from ktui._adapters.polling.settings import REFRESH_INTERVAL_S
-from ktui._adapters.timeline.timeline import Timeline
+from ktui.adapters.cluster.health import PartitionClass
+from ktui.adapters.cluster.model import ClusterSnapshot, Controller, Mode, Quorum
+from ktui.adapters.cluster.problems.replica_deficits import count_deficits
+from ktui.adapters.cluster.reducer_observer import ReducerObserver, TopicChangesBySource
+from ktui.adapters.cluster.source_states import SOURCE_PRIORITY, SourceStateStore
+from ktui.adapters.cluster.topics import TopicSettings
+from ktui.adapters.common.errors import FailureKind
+from ktui.adapters.polling.settings import REFRESH_INTERVAL_S
+from ktui.adapters.timeline.timeline import Timeline
 
 
 @dataclass

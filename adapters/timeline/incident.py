@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections import Counter
 from dataclasses import dataclass, field, replace
 
-from ktui._adapters.timeline.entries import EntryBatch, EntryCause, TimelineEntry
-from ktui._adapters.timeline.event_group import EventGroup
-from ktui._adapters.timeline.kinds import BROKER_DOWN_KINDS, EventKind
-from ktui._adapters.timeline.partition_changes import NO_CAUSES, PossibleCauses
+from ktui.adapters.timeline.entries import EntryBatch, EntryCause, TimelineEntry
+from ktui.adapters.timeline.event_group import EventGroup
+from ktui.adapters.timeline.kinds import BROKER_DOWN_KINDS, EventKind
+from ktui.adapters.timeline.partition_changes import NO_CAUSES, PossibleCauses
 
 _INCIDENT_BYTES = 700
 

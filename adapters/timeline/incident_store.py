@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from ktui._adapters.timeline.event_group import EventGroup, TimelineSnapshot
-from ktui._adapters.timeline.incident import Incident
+from ktui.adapters.timeline.event_group import EventGroup, TimelineSnapshot
+from ktui.adapters.timeline.incident import Incident
 
 
 class IncidentStore:

@@ -9,16 +9,16 @@ from collections.abc import Callable, Iterable, Mapping
 from dataclasses import field
 from typing import Final
 
-from ktui._adapters.cluster.broker_shares import BrokerShare
-from ktui._adapters.cluster.events import SourceName
-from ktui._adapters.cluster.model import BrokerState
-from ktui._adapters.timeline.changes import ChangeBlock
-from ktui._adapters.timeline.entries import EntryBatch, TimelineEntry
-from ktui._adapters.timeline.incident import Incident, IncidentItem, with_sequence
-from ktui._adapters.timeline.incident_store import IncidentStore
-from ktui._adapters.timeline.kinds import BROKER_DOWN_KINDS, BROKER_UP_KINDS, EventKind
-from ktui._adapters.timeline.partition_changes import NO_CAUSES, PossibleCauses
-from ktui._frozen import mutable
+from ktui.adapters.cluster.broker_shares import BrokerShare
+from ktui.adapters.cluster.events import SourceName
+from ktui.adapters.cluster.model import BrokerState
+from ktui.adapters.timeline.changes import ChangeBlock
+from ktui.adapters.timeline.entries import EntryBatch, TimelineEntry
+from ktui.adapters.timeline.incident import Incident, IncidentItem, with_sequence
+from ktui.adapters.timeline.incident_store import IncidentStore
+from ktui.adapters.timeline.kinds import BROKER_DOWN_KINDS, BROKER_UP_KINDS, EventKind
+from ktui.adapters.timeline.partition_changes import NO_CAUSES, PossibleCauses
+from ktui.frozen import mutable
 
 HOLD_S: Final = {SourceName.METADATA_LOG: 1.5, SourceName.ZOOKEEPER: 2.0, SourceName.POLL: 2.5}
 """The minimum wait by source. Leaders may drop a dead follower before its session expires."""

@@ -14,9 +14,9 @@ from math import inf
 from typing import Final
 from weakref import WeakKeyDictionary
 
-from ktui._adapters.timeline.entries import EntryBatch, TimelineEntry
-from ktui._adapters.timeline.event_group import EventGroup, TimelineSnapshot
-from ktui._adapters.timeline.kinds import EventKind
+from ktui.adapters.timeline.entries import EntryBatch, TimelineEntry
+from ktui.adapters.timeline.event_group import EventGroup, TimelineSnapshot
+from ktui.adapters.timeline.kinds import EventKind
 
 ELECTION_GAP_S: Final = 10.0
 """The longest pause between leader changes that belong to one election."""

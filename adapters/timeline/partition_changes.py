@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from typing import Final, TypeAlias
 
-from ktui._adapters.cluster.partitions import NO_LEADER, NOT_LOADED
-from ktui._adapters.cluster.replica_sets import intern_replicas, lookup_replicas
-from ktui._adapters.timeline.kinds import EventKind
-from ktui._frozen import frozen
+from ktui.adapters.cluster.partitions import NO_LEADER, NOT_LOADED
+from ktui.adapters.cluster.replica_sets import intern_replicas, lookup_replicas
+from ktui.adapters.timeline.kinds import EventKind
+from ktui.frozen import frozen
 
 
 @frozen

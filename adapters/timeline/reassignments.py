@@ -10,10 +10,10 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import field
 
-from ktui._adapters.cluster.partitions import Column, column
-from ktui._adapters.cluster.topics import Topic, TopicMap
-from ktui._adapters.timeline.kinds import EventKind
-from ktui._frozen import frozen, mutable
+from ktui.adapters.cluster.partitions import Column, column
+from ktui.adapters.cluster.topics import Topic, TopicMap
+from ktui.adapters.timeline.kinds import EventKind
+from ktui.frozen import frozen, mutable
 
 
 @frozen

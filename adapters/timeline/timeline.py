@@ -9,27 +9,27 @@ from dataclasses import field, replace
 from itertools import chain
 from typing import Final
 
-from ktui._adapters.cluster.broker_shares import BrokerShare
-from ktui._adapters.cluster.events import SourceName, Stamp
-from ktui._adapters.cluster.model import Broker, BrokerState, Controller, Quorum
-from ktui._adapters.cluster.source_topics import TopicDiff
-from ktui._adapters.cluster.topics import Topic, TopicMap, TopicSettings
-from ktui._adapters.common.ui_priority import ScreenPriority
-from ktui._adapters.connectors.model import Connector
-from ktui._adapters.timeline.broker_changes import BrokerChangeDetector
-from ktui._adapters.timeline.changes import ChangeBlockBuilder
-from ktui._adapters.timeline.connector_changes import ConnectorIncidentTracker
-from ktui._adapters.timeline.controller_changes import ControllerChangeDetector
-from ktui._adapters.timeline.differ import TopicDiffer
-from ktui._adapters.timeline.elections import ElectionTracker
-from ktui._adapters.timeline.entries import TimelineEntry
-from ktui._adapters.timeline.event_group import TimelineSnapshot
-from ktui._adapters.timeline.incident_tracker import CONTROLLER, EntryListener, IncidentTracker
-from ktui._adapters.timeline.kinds import EventKind
-from ktui._adapters.timeline.partition_changes import NO_CAUSES, PossibleCauses
-from ktui._adapters.timeline.reassignments import ReassignmentDetector, ReassignmentTransition
-from ktui._adapters.timeline.voter_changes import voter_changes
-from ktui._frozen import mutable
+from ktui.adapters.cluster.broker_shares import BrokerShare
+from ktui.adapters.cluster.events import SourceName, Stamp
+from ktui.adapters.cluster.model import Broker, BrokerState, Controller, Quorum
+from ktui.adapters.cluster.source_topics import TopicDiff
+from ktui.adapters.cluster.topics import Topic, TopicMap, TopicSettings
+from ktui.adapters.common.ui_priority import ScreenPriority
+from ktui.adapters.connectors.model import Connector
+from ktui.adapters.timeline.broker_changes import BrokerChangeDetector
+from ktui.adapters.timeline.changes import ChangeBlockBuilder
+from ktui.adapters.timeline.connector_changes import ConnectorIncidentTracker
+from ktui.adapters.timeline.controller_changes import ControllerChangeDetector
+from ktui.adapters.timeline.differ import TopicDiffer
+from ktui.adapters.timeline.elections import ElectionTracker
+from ktui.adapters.timeline.entries import TimelineEntry
+from ktui.adapters.timeline.event_group import TimelineSnapshot
+from ktui.adapters.timeline.incident_tracker import CONTROLLER, EntryListener, IncidentTracker
+from ktui.adapters.timeline.kinds import EventKind
+from ktui.adapters.timeline.partition_changes import NO_CAUSES, PossibleCauses
+from ktui.adapters.timeline.reassignments import ReassignmentDetector, ReassignmentTransition
+from ktui.adapters.timeline.voter_changes import voter_changes
+from ktui.frozen import mutable
 
 LIMIT_BYTES: Final = 32 * 1024 * 1024
 """The memory limit for events. The oldest are dropped, so that repeated failures cannot exhaust memory."""

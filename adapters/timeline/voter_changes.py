@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from ktui._adapters.cluster.events import Stamp
-from ktui._adapters.cluster.model import Quorum
-from ktui._adapters.timeline.entries import TimelineEntry
-from ktui._adapters.timeline.kinds import EventKind
+from ktui.adapters.cluster.events import Stamp
+from ktui.adapters.cluster.model import Quorum
+from ktui.adapters.timeline.entries import TimelineEntry
+from ktui.adapters.timeline.kinds import EventKind
 
 
 def voter_changes(stamp: Stamp, before: Quorum, after: Quorum) -> Iterator[TimelineEntry]:

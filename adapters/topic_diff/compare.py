@@ -6,14 +6,14 @@ from collections.abc import Container, Iterator, Mapping, Sequence
 from enum import StrEnum
 from typing import Final, NamedTuple
 
-from ktui._adapters.client.requests.config_values import ConfigSource
-from ktui._adapters.cluster.mirror_topics import internal_topics
-from ktui._adapters.cluster.topics import Topic
-from ktui._adapters.common.concurrency import gather_pair
-from ktui._adapters.common.errors import AdapterError
-from ktui._adapters.common.topic_patterns import matches
-from ktui._adapters.topic_diff.side import Configs, Side
-from ktui._adapters.topic_diff.unchecked import Unchecked
+from ktui.adapters.client.requests.config_values import ConfigSource
+from ktui.adapters.cluster.mirror_topics import internal_topics
+from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.common.concurrency import gather_pair
+from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.common.topic_patterns import matches
+from ktui.adapters.topic_diff.side import Configs, Side
+from ktui.adapters.topic_diff.unchecked import Unchecked
 
 _THROTTLE_SUFFIX: Final = ".replication.throttled.replicas"
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from math import inf
 from typing import Final
 
-from ktui._adapters.topic_diff.compare import Difference, DifferenceKind
+from ktui.adapters.topic_diff.compare import Difference, DifferenceKind
 
 _LOWER_IS_WEAKER: Final = frozenset(
     {"min.insync.replicas", "retention.ms", "retention.bytes", "delete.retention.ms", "max.message.bytes"}

@@ -6,15 +6,15 @@ from collections.abc import Iterable, Mapping, Sequence
 from functools import partial
 from typing import Final, TypeAlias
 
-from ktui._adapters.client.client import KafkaClient, LinkPool
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.client.requests.config_values import ConfigValue
-from ktui._adapters.client.requests.topic_settings import fetch_config_values
-from ktui._adapters.cluster.model import ClusterSnapshot
-from ktui._adapters.cluster.topics import TopicMap
-from ktui._adapters.common.errors import AdapterError, ProtocolError, RequestError
-from ktui._frozen import frozen
+from ktui.adapters.client.client import KafkaClient, LinkPool
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.requests.config_values import ConfigValue
+from ktui.adapters.client.requests.topic_settings import fetch_config_values
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.cluster.topics import TopicMap
+from ktui.adapters.common.errors import AdapterError, ProtocolError, RequestError
+from ktui.frozen import frozen
 
 Configs: TypeAlias = Mapping[str, ConfigValue]
 _TOPICS_PER_REQUEST: Final = 500

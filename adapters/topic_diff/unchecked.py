@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections import defaultdict
 from typing import Final
 
-from ktui._adapters.common.formats import first_few
+from ktui.adapters.common.formats import first_few
 
 _MAX_NAMES: Final = 3
 

@@ -8,12 +8,12 @@ from functools import partial
 from http import HTTPStatus
 from typing import Final
 
-from ktui._adapters.common.errors import AdapterError, RequestError
-from ktui._adapters.connectors.clusters import create_workers, list_all_connectors
-from ktui._adapters.connectors.model import SINK, Connector
-from ktui._adapters.connectors.worker import ConnectWorker
-from ktui._adapters.topic_users.model import DEAD_LETTERS, Check, Gap, Role, TopicUser, UserKind
-from ktui._adapters.topic_users.sources import UserSources
+from ktui.adapters.common.errors import AdapterError, RequestError
+from ktui.adapters.connectors.clusters import create_workers, list_all_connectors
+from ktui.adapters.connectors.model import SINK, Connector
+from ktui.adapters.connectors.worker import ConnectWorker
+from ktui.adapters.topic_users.model import DEAD_LETTERS, Check, Gap, Role, TopicUser, UserKind
+from ktui.adapters.topic_users.sources import UserSources
 
 _CONCURRENT_REQUESTS: Final = 8
 _BY_CONFIG: Final = "the connector's config"

@@ -7,26 +7,26 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from functools import partial
 from typing import Final, NamedTuple
 
-from ktui._adapters.client.client import KafkaClient
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.connections.link import Link
-from ktui._adapters.common.concurrency import gather_all
-from ktui._adapters.common.errors import AdapterError, FailureKind, NoResponseError
-from ktui._adapters.common.suggestions import suggest
-from ktui._adapters.groups.coverage import read_coverage
-from ktui._adapters.groups.model import EMPTY_STATES, REBALANCING_STATES, GroupListing, GroupType
-from ktui._adapters.groups.reading import (
+from ktui.adapters.client.client import KafkaClient
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.common.concurrency import gather_all
+from ktui.adapters.common.errors import AdapterError, FailureKind, NoResponseError
+from ktui.adapters.common.suggestions import suggest
+from ktui.adapters.groups.coverage import read_coverage
+from ktui.adapters.groups.model import EMPTY_STATES, REBALANCING_STATES, GroupListing, GroupType
+from ktui.adapters.groups.reading import (
     GROUPS_PER_REQUEST,
     GroupReport,
     batches,
     find_consumers,
     read_groups,
 )
-from ktui._adapters.groups.requests.list_groups import list_groups
-from ktui._adapters.groups.requests.topologies import describe_topologies
-from ktui._adapters.groups.topology import Topology
-from ktui._adapters.topic_users.model import Check, Gap
-from ktui._adapters.topic_users.sources import TIMED_OUT
+from ktui.adapters.groups.requests.list_groups import list_groups
+from ktui.adapters.groups.requests.topologies import describe_topologies
+from ktui.adapters.groups.topology import Topology
+from ktui.adapters.topic_users.model import Check, Gap
+from ktui.adapters.topic_users.sources import TIMED_OUT
 
 _MAX_DESCRIBED_GROUPS: Final = 50
 """The maximum number of groups described per coordinator and topic. Groups with members come first."""

@@ -9,28 +9,28 @@ from dataclasses import replace
 from functools import partial
 from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
-from ktui._adapters.client.types import TopicPartition
-from ktui._adapters.cluster.mirror_topics import (
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.cluster.mirror_topics import (
     MirrorLog,
     MirrorTopic,
     is_flow_topic,
     parse_mirror_topic,
     remote_topic,
 )
-from ktui._adapters.common.errors import AdapterError
-from ktui._adapters.mirror.standby import Checkpointed, GroupActivity
-from ktui._adapters.records.decoding.mirror_records import (
+from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.mirror.standby import Checkpointed, GroupActivity
+from ktui.adapters.records.decoding.mirror_records import (
     OffsetSync,
     decode_checkpoint,
     decode_position,
     decode_sync,
 )
-from ktui._adapters.topic_users.model import Check, Gap, MirrorProgress, Role, TopicUser, UserKind
-from ktui._adapters.topic_users.names import BY_NAME
-from ktui._adapters.topic_users.sources import UserSources
+from ktui.adapters.topic_users.model import Check, Gap, MirrorProgress, Role, TopicUser, UserKind
+from ktui.adapters.topic_users.names import BY_NAME
+from ktui.adapters.topic_users.sources import UserSources
 
 if TYPE_CHECKING:
-    from ktui._adapters.mirror.logs import CompactedLog, LogEntry
+    from ktui.adapters.mirror.logs import CompactedLog, LogEntry
 
 _MAX_RECORDS: Final = 50_000
 _MAX_QUICK_RECORDS: Final = 2_000
@@ -96,7 +96,7 @@ class MirrorScan:
 
     async def _read(self, internal: MirrorTopic) -> None:
         # Imported lazily, because the record decoders are slow to load and most clusters have no such topic.
-        from ktui._adapters.mirror.logs import read_compacted
+        from ktui.adapters.mirror.logs import read_compacted
 
         sources, name = self._sources, internal.name
         limit = _MAX_QUICK_RECORDS if sources.is_quick else _MAX_RECORDS

@@ -7,7 +7,7 @@ from dataclasses import field
 from enum import StrEnum
 from typing import Final
 
-from ktui._frozen import frozen
+from ktui.frozen import frozen
 
 DEAD_LETTERS: Final = "dead letters"
 

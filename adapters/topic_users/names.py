@@ -5,9 +5,9 @@ from __future__ import annotations
 import re
 from typing import Final
 
-from ktui._adapters.cluster.mirror_topics import parse_mirror_topic
-from ktui._adapters.cluster.streams_topics import REPARTITION_NAME
-from ktui._adapters.topic_users.model import Role, TopicUser, UserKind
+from ktui.adapters.cluster.mirror_topics import parse_mirror_topic
+from ktui.adapters.cluster.streams_topics import REPARTITION_NAME
+from ktui.adapters.topic_users.model import Role, TopicUser, UserKind
 
 BY_NAME: Final = "the topic's name"
 CHANGELOG: Final = "changelog"

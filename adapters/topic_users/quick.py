@@ -5,14 +5,14 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable
 from typing import Final
 
-from ktui._adapters.client.client import KafkaClient, LinkPool
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.cluster.model import BrokerState, ClusterSnapshot
-from ktui._adapters.cluster.topics import Topic
-from ktui._adapters.common.suggestions import suggest
-from ktui._adapters.topic_users.model import TopicUsers
-from ktui._adapters.topic_users.search import UserSearch
-from ktui._adapters.topic_users.sources import UserSources
+from ktui.adapters.client.client import KafkaClient, LinkPool
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
+from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.common.suggestions import suggest
+from ktui.adapters.topic_users.model import TopicUsers
+from ktui.adapters.topic_users.search import UserSearch
+from ktui.adapters.topic_users.sources import UserSources
 
 _TIMEOUT_SHARE: Final = 0.25
 """The part of the timeout that a search may take, so that a silent Connect worker does not hold up a command."""

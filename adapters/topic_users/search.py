@@ -10,29 +10,29 @@ from dataclasses import replace
 from functools import partial
 from typing import TYPE_CHECKING, Final
 
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.connections.timeouts import network_timeout
-from ktui._adapters.client.requests.topic_partitions import topic_names_with_prefix
-from ktui._adapters.cluster.mirror_topics import (
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.timeouts import network_timeout
+from ktui.adapters.client.requests.topic_partitions import topic_names_with_prefix
+from ktui.adapters.cluster.mirror_topics import (
     OFFSET_TOPICS_PREFIX,
     MirrorLog,
     candidate_names,
     parse_mirror_topic,
     worker_group_alias,
 )
-from ktui._adapters.cluster.topic_names import KAFKA_TOPICS
-from ktui._adapters.common.errors import AdapterError, FailureKind, NotSupportedError
-from ktui._adapters.groups.requests.connect_groups import PROTOCOL as CONNECT_PROTOCOL
-from ktui._adapters.groups.visibility import why_groups_may_be_hidden
-from ktui._adapters.topic_users.groups import GroupScan
-from ktui._adapters.topic_users.mirrors import MirrorScan
-from ktui._adapters.topic_users.model import Check, Gap, Role, TopicUser, TopicUsers, UserKind
-from ktui._adapters.topic_users.names import guess_owner
-from ktui._adapters.topic_users.sources import TIMED_OUT, UserSources
-from ktui._adapters.topic_users.streams import application_of, group_users
+from ktui.adapters.cluster.topic_names import KAFKA_TOPICS
+from ktui.adapters.common.errors import AdapterError, FailureKind, NotSupportedError
+from ktui.adapters.groups.requests.connect_groups import PROTOCOL as CONNECT_PROTOCOL
+from ktui.adapters.groups.visibility import why_groups_may_be_hidden
+from ktui.adapters.topic_users.groups import GroupScan
+from ktui.adapters.topic_users.mirrors import MirrorScan
+from ktui.adapters.topic_users.model import Check, Gap, Role, TopicUser, TopicUsers, UserKind
+from ktui.adapters.topic_users.names import guess_owner
+from ktui.adapters.topic_users.sources import TIMED_OUT, UserSources
+from ktui.adapters.topic_users.streams import application_of, group_users
 
 if TYPE_CHECKING:
-    from ktui._adapters.topic_users.connectors import ConnectorScan
+    from ktui.adapters.topic_users.connectors import ConnectorScan
 
 _MAX_QUICK_GROUPS: Final = 500
 """The most groups of one coordinator that a quick search reads."""
@@ -179,7 +179,7 @@ class UserSearch:
 
     async def _check_connectors(self) -> None:
         if self._sources.target.connect:
-            from ktui._adapters.topic_users.connectors import ConnectorScan
+            from ktui.adapters.topic_users.connectors import ConnectorScan
 
             self._connectors = ConnectorScan(self._sources)
             await self._connectors.run()
@@ -187,7 +187,7 @@ class UserSearch:
     async def _check_subjects(self) -> None:
         target = self._sources.target
         if url := target.schema_registry:
-            from ktui._adapters.schemas.subjects import SubjectRegistry, call_registry, subject_topic
+            from ktui.adapters.schemas.subjects import SubjectRegistry, call_registry, subject_topic
 
             registry = SubjectRegistry(url, target.timeout_s, target.via, target.trust(url))
             for subject in await self._sources.once("subjects", partial(call_registry, registry.names)):

@@ -7,9 +7,9 @@ from collections import defaultdict
 from collections.abc import Awaitable, Callable, Collection
 from typing import Any, Final, TypeVar, cast
 
-from ktui._adapters.client.client import KafkaClient
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.common.errors import AdapterError, NoResponseError
+from ktui.adapters.client.client import KafkaClient
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.errors import AdapterError, NoResponseError
 
 T = TypeVar("T")
 TIMED_OUT: Final = "no response in time"

@@ -11,16 +11,16 @@ from dataclasses import replace
 from functools import partial
 from typing import Final
 
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.common.errors import AdapterError
-from ktui._adapters.groups.model import EMPTY_STATES, GroupListing, GroupType
-from ktui._adapters.groups.reading import GroupReport
-from ktui._adapters.groups.requests.topologies import describe_topologies
-from ktui._adapters.groups.topology import Topology
-from ktui._adapters.topic_users.groups import GroupScan, GroupUse, topics_of
-from ktui._adapters.topic_users.model import Role, TopicUser, UserKind
-from ktui._adapters.topic_users.names import CHANGELOG, REPARTITION, guess_owner
-from ktui._adapters.topic_users.sources import UserSources
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.groups.model import EMPTY_STATES, GroupListing, GroupType
+from ktui.adapters.groups.reading import GroupReport
+from ktui.adapters.groups.requests.topologies import describe_topologies
+from ktui.adapters.groups.topology import Topology
+from ktui.adapters.topic_users.groups import GroupScan, GroupUse, topics_of
+from ktui.adapters.topic_users.model import Role, TopicUser, UserKind
+from ktui.adapters.topic_users.names import CHANGELOG, REPARTITION, guess_owner
+from ktui.adapters.topic_users.sources import UserSources
 
 _STREAMS_ASSIGNOR: Final = "stream"
 _BY_TOPOLOGY: Final = "the group's topology"

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import Final
 
-from ktui._adapters.topic_users.model import Gap, Role, TopicUser, UserKind
+from ktui.adapters.topic_users.model import Gap, Role, TopicUser, UserKind
 
 _NOUNS: Final = {
     UserKind.STREAMS: "Kafka Streams application",

@@ -10,31 +10,31 @@ from operator import attrgetter
 from typing import Final, NamedTuple, TypeAlias
 from uuid import uuid4
 
-from ktui._adapters.acls.model import ANY_NAME, AclPatternType, ResourceKind
-from ktui._adapters.acls.requests.acls import describe_acls
-from ktui._adapters.client.connections.link import Link
-from ktui._adapters.client.protocol.error_codes import ErrorCode, error_for_code
-from ktui._adapters.client.requests.describe_producers import ActiveProducer, describe_producers
-from ktui._adapters.client.requests.metadata.named import read_named_metadata
-from ktui._adapters.client.requests.transactions import (
+from ktui.adapters.acls.model import ANY_NAME, AclPatternType, ResourceKind
+from ktui.adapters.acls.requests.acls import describe_acls
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.protocol.error_codes import ErrorCode, error_for_code
+from ktui.adapters.client.requests.describe_producers import ActiveProducer, describe_producers
+from ktui.adapters.client.requests.metadata.named import read_named_metadata
+from ktui.adapters.client.requests.transactions import (
     Transaction,
     describe_transactions,
     find_transactions,
     may_describe,
 )
-from ktui._adapters.client.types import TopicPartition
-from ktui._adapters.cluster.coordinator_partition import coordinator_partition
-from ktui._adapters.cluster.partitions import partitions
-from ktui._adapters.cluster.topic_names import TRANSACTION_TOPIC
-from ktui._adapters.common.errors import AdapterError, NotSupportedError, RequestError
-from ktui._adapters.transactions.verdict import (
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.cluster.coordinator_partition import coordinator_partition
+from ktui.adapters.cluster.partitions import partitions
+from ktui.adapters.cluster.topic_names import TRANSACTION_TOPIC
+from ktui.adapters.common.errors import AdapterError, NotSupportedError, RequestError
+from ktui.adapters.transactions.verdict import (
     NOT_QUERIED,
     CoordinatorReport,
     TransactionStatus,
     TransactionVerdict,
     judge_transaction,
 )
-from ktui._frozen import frozen
+from ktui.frozen import frozen
 
 ProducerKey: TypeAlias = tuple[str, int, int]
 """A topic, partition and producer ID."""

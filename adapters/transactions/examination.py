@@ -6,17 +6,17 @@ import asyncio
 from collections.abc import Collection, Container, Mapping
 from typing import Final
 
-from ktui._adapters.client.client import KafkaClient
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.connections.link import Link
-from ktui._adapters.client.leaders import LeaderMap
-from ktui._adapters.client.requests.transactions import Transaction, open_transactions
-from ktui._adapters.client.types import TopicPartition
-from ktui._adapters.common.errors import AdapterError, ConnectError, NoResponseError
-from ktui._adapters.transactions.diagnosis import PartitionProducer, describe_leader_producers, diagnose
-from ktui._adapters.transactions.model import PartitionTransaction
-from ktui._adapters.transactions.stable_offsets import HeldRange
-from ktui._adapters.transactions.verdict import listed_verdict, unknown_verdict
+from ktui.adapters.client.client import KafkaClient
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.leaders import LeaderMap
+from ktui.adapters.client.requests.transactions import Transaction, open_transactions
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.common.errors import AdapterError, ConnectError, NoResponseError
+from ktui.adapters.transactions.diagnosis import PartitionProducer, describe_leader_producers, diagnose
+from ktui.adapters.transactions.model import PartitionTransaction
+from ktui.adapters.transactions.stable_offsets import HeldRange
+from ktui.adapters.transactions.verdict import listed_verdict, unknown_verdict
 
 _PARTITIONS_PER_ROUND: Final = 100
 """A partition can have thousands of producers, and a response is decoded without yielding to the event loop."""

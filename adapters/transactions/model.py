@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final
 
-from ktui._adapters.transactions.verdict import TransactionStatus, TransactionVerdict
-from ktui._frozen import frozen
+from ktui.adapters.transactions.verdict import TransactionStatus, TransactionVerdict
+from ktui.frozen import frozen
 
 if TYPE_CHECKING:
-    from ktui._adapters.client.requests.transactions import Transaction
-    from ktui._adapters.client.types import TopicPartition
-    from ktui._adapters.cluster.model import ReadFailure
+    from ktui.adapters.client.requests.transactions import Transaction
+    from ktui.adapters.client.types import TopicPartition
+    from ktui.adapters.cluster.model import ReadFailure
 
 TRANSACTIONS: Final = "transactions"
 """The name of this part of the cluster in read failures and in the list of unknown parts."""

@@ -14,28 +14,28 @@ from dataclasses import replace
 from math import inf
 from typing import Final, NamedTuple
 
-from ktui._adapters.client.client import KafkaClient, LinkPool
-from ktui._adapters.client.connections.gate.gate import gate_of
-from ktui._adapters.client.leaders import LeaderMap
-from ktui._adapters.client.types import TopicPartition
-from ktui._adapters.cluster.model import BrokerState, ClusterSnapshot, ReadFailure
-from ktui._adapters.common.formats import and_more
-from ktui._adapters.transactions.examination import examine, listed_by_coordinators, unexamined
-from ktui._adapters.transactions.model import (
+from ktui.adapters.client.client import KafkaClient, LinkPool
+from ktui.adapters.client.connections.gate.gate import gate_of
+from ktui.adapters.client.leaders import LeaderMap
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, ReadFailure
+from ktui.adapters.common.formats import and_more
+from ktui.adapters.transactions.examination import examine, listed_by_coordinators, unexamined
+from ktui.adapters.transactions.model import (
     NOT_SCANNED,
     TRANSACTIONS,
     PartitionTransaction,
     TransactionsSnapshot,
 )
-from ktui._adapters.transactions.stable_offsets import (
+from ktui.adapters.transactions.stable_offsets import (
     HeldRange,
     OffsetScan,
     follow_leaders,
     read_offsets,
     scan_offsets,
 )
-from ktui._adapters.transactions.unread_partitions import UnreadPartitions
-from ktui._adapters.transactions.verdict import MOST_SERIOUS_FIRST, TransactionStatus, unknown_verdict
+from ktui.adapters.transactions.unread_partitions import UnreadPartitions
+from ktui.adapters.transactions.verdict import MOST_SERIOUS_FIRST, TransactionStatus, unknown_verdict
 
 PERIOD_S: Final = 60.0
 START_DELAY_S: Final = 2.0

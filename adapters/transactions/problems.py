@@ -6,9 +6,9 @@ from collections.abc import Sequence
 from dataclasses import replace
 from typing import Final
 
-from ktui._adapters.client.types import TopicPartition
-from ktui._adapters.problems.limits import ProblemLimits
-from ktui._adapters.problems.model import (
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.problems.limits import ProblemLimits
+from ktui.adapters.problems.model import (
     TRANSACTION_KINDS,
     Problem,
     ProblemImpact,
@@ -17,8 +17,8 @@ from ktui._adapters.problems.model import (
     Severity,
     SuggestedAction,
 )
-from ktui._adapters.transactions.model import PartitionTransaction, TransactionsSnapshot
-from ktui._adapters.transactions.verdict import TransactionStatus
+from ktui.adapters.transactions.model import PartitionTransaction, TransactionsSnapshot
+from ktui.adapters.transactions.verdict import TransactionStatus
 
 LATE_AFTER_S: Final = 20 * 60.0
 """The age at which brokers count a transaction as late by default: `transaction.max.timeout.ms` plus 5 minutes."""

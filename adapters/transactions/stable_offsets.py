@@ -16,19 +16,19 @@ from itertools import compress, count, pairwise
 from operator import itemgetter, lt
 from typing import Final, NamedTuple
 
-from ktui._adapters.client.client import KafkaClient, LinkPool
-from ktui._adapters.client.connections.lane import Lane
-from ktui._adapters.client.connections.link import Link
-from ktui._adapters.client.protocol.error_codes import ErrorCode, describe_error_code
-from ktui._adapters.client.requests.offsets import wire
-from ktui._adapters.client.requests.offsets.denied_topics import request_offsets
-from ktui._adapters.client.requests.offsets.table import EndOffsets, OffsetRows, decode
-from ktui._adapters.client.types import OffsetSpec, TopicPartition
-from ktui._adapters.cluster.partitions import Column, column, partitions_by_leader
-from ktui._adapters.cluster.topics import Topic
-from ktui._adapters.common.errors import AdapterError, NotSupportedError
-from ktui._adapters.common.steps import Steps, StepTimer, run_steps, step_chunks
-from ktui._adapters.transactions.unread_partitions import UnreadPartitions
+from ktui.adapters.client.client import KafkaClient, LinkPool
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.protocol.error_codes import ErrorCode, describe_error_code
+from ktui.adapters.client.requests.offsets import wire
+from ktui.adapters.client.requests.offsets.denied_topics import request_offsets
+from ktui.adapters.client.requests.offsets.table import EndOffsets, OffsetRows, decode
+from ktui.adapters.client.types import OffsetSpec, TopicPartition
+from ktui.adapters.cluster.partitions import Column, column, partitions_by_leader
+from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.common.errors import AdapterError, NotSupportedError
+from ktui.adapters.common.steps import Steps, StepTimer, run_steps, step_chunks
+from ktui.adapters.transactions.unread_partitions import UnreadPartitions
 
 _NO_LEADER_REASON: Final = "the partition has no leader"
 _UNSUPPORTED_REASON: Final = "the server does not report last stable offsets"

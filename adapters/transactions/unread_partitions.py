@@ -7,7 +7,7 @@ from collections import Counter
 from collections.abc import Collection, Iterator, KeysView, MutableMapping, Sequence
 from typing import Final
 
-from ktui._adapters.client.types import TopicPartition
+from ktui.adapters.client.types import TopicPartition
 
 _READ: Final = 0
 

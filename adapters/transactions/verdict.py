@@ -12,11 +12,11 @@ from dataclasses import field
 from enum import StrEnum
 from typing import TYPE_CHECKING, Final
 
-from ktui._frozen import frozen
+from ktui.frozen import frozen
 
 if TYPE_CHECKING:
-    from ktui._adapters.client.requests.describe_producers import ActiveProducer
-    from ktui._adapters.client.requests.transactions import Transaction
+    from ktui.adapters.client.requests.describe_producers import ActiveProducer
+    from ktui.adapters.client.requests.transactions import Transaction
 
 ONGOING: Final = "Ongoing"
 COMPLETING_STATES: Final = frozenset({"PrepareCommit", "PrepareAbort", "PrepareEpochFence"})

@@ -11,12 +11,12 @@ from functools import partial
 from pathlib import Path
 from typing import Final
 
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.errors import ConfigError, FailureKind
-from ktui._adapters.tunnels.command_secrets import mask_arguments
-from ktui._adapters.tunnels.redaction import redact_url_credentials
-from ktui._adapters.tunnels.relay_process import start_relay
-from ktui._adapters.tunnels.tunnel import UNKNOWN_HOST, Tunnel, tunnel_error
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import ConfigError, FailureKind
+from ktui.adapters.tunnels.command_secrets import mask_arguments
+from ktui.adapters.tunnels.redaction import redact_url_credentials
+from ktui.adapters.tunnels.relay_process import start_relay
+from ktui.adapters.tunnels.tunnel import UNKNOWN_HOST, Tunnel, tunnel_error
 
 HOST: Final = "{host}"
 PORT: Final = "{port}"

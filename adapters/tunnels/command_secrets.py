@@ -8,7 +8,7 @@ from collections.abc import Iterator, Sequence
 from itertools import pairwise
 from typing import Final
 
-from ktui._adapters.tunnels.redaction import redact_url_credentials
+from ktui.adapters.tunnels.redaction import redact_url_credentials
 
 _SECRET_NAME: Final = re.compile(r"(?i)auth(?!entications?$)|pass|pwd|token|secret|credential|key$")
 """Matches the name of an option or variable, but not ssh's choice of methods, such as `PreferredAuthentications`."""

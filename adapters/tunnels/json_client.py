@@ -9,12 +9,12 @@ import urllib.request
 from functools import partial
 from typing import Final
 
-from ktui._adapters.common.web_address import WebAddress
-from ktui._adapters.tunnels.http_responses import rate_limit_for, repeatable
-from ktui._adapters.tunnels.idle_sockets import IdleSocketPool
-from ktui._adapters.tunnels.login_gate import CredentialsRejectedError, login_gate_for
-from ktui._adapters.tunnels.tunnel import Tunnel
-from ktui._adapters.tunnels.web import create_opener
+from ktui.adapters.common.web_address import WebAddress
+from ktui.adapters.tunnels.http_responses import rate_limit_for, repeatable
+from ktui.adapters.tunnels.idle_sockets import IdleSocketPool
+from ktui.adapters.tunnels.login_gate import CredentialsRejectedError, login_gate_for
+from ktui.adapters.tunnels.tunnel import Tunnel
+from ktui.adapters.tunnels.web import create_opener
 
 _PLAINTEXT_SERVER_ERRORS: Final = frozenset({"WRONG_VERSION_NUMBER", "RECORD_LAYER_FAILURE", "HTTP_REQUEST"})
 

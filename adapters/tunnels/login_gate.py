@@ -7,8 +7,8 @@ import time
 from collections.abc import Callable, Iterable
 from typing import Final, TypeVar
 
-from ktui._adapters.common.login_backoff import Clock, LoginBackoff
-from ktui._adapters.common.web_address import WebAddress
+from ktui.adapters.common.login_backoff import Clock, LoginBackoff
+from ktui.adapters.common.web_address import WebAddress
 
 T = TypeVar("T")
 

@@ -5,13 +5,13 @@ from __future__ import annotations
 import urllib.parse
 from typing import Final
 
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.common.secret import Secret
-from ktui._adapters.tunnels.command import CommandTunnel
-from ktui._adapters.tunnels.proxies import HttpProxy, Proxy, ProxyLogin, SocksProxy
-from ktui._adapters.tunnels.ssh import PREFIX, ssh_tunnel
-from ktui._adapters.tunnels.tunnel import Tunnel
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.common.secret import Secret
+from ktui.adapters.tunnels.command import CommandTunnel
+from ktui.adapters.tunnels.proxies import HttpProxy, Proxy, ProxyLogin, SocksProxy
+from ktui.adapters.tunnels.ssh import PREFIX, ssh_tunnel
+from ktui.adapters.tunnels.tunnel import Tunnel
 
 _PROXIES: Final[dict[str, tuple[type[Proxy], int]]] = {
     "socks5": (SocksProxy, 1080),

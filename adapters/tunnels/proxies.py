@@ -9,13 +9,13 @@ from abc import abstractmethod
 from functools import partial
 from typing import Final
 
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.errors import FailureKind
-from ktui._adapters.common.secret import Secret
-from ktui._adapters.tunnels.login_gate import CredentialsRejectedError, LoginGate
-from ktui._adapters.tunnels.sockets import enable_keepalive, enable_nodelay
-from ktui._adapters.tunnels.tunnel import Tunnel, TunnelError, tunnel_error
-from ktui._frozen import frozen
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import FailureKind
+from ktui.adapters.common.secret import Secret
+from ktui.adapters.tunnels.login_gate import CredentialsRejectedError, LoginGate
+from ktui.adapters.tunnels.sockets import enable_keepalive, enable_nodelay
+from ktui.adapters.tunnels.tunnel import Tunnel, TunnelError, tunnel_error
+from ktui.frozen import frozen
 
 _SOCKS_NO_AUTH: Final = 0
 _SOCKS_PASSWORD_AUTH: Final = 2

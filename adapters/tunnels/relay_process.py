@@ -12,7 +12,7 @@ import threading
 from collections.abc import Callable, Iterator, Sequence
 from typing import Final
 
-from ktui._adapters.tunnels.watchdog import ProcessWatchdog
+from ktui.adapters.tunnels.watchdog import ProcessWatchdog
 
 _GRACE_S: Final = 0.5
 """The time that a process gets to exit after its connection closes, and again after each signal."""

@@ -20,12 +20,12 @@ from functools import cache
 from pathlib import Path
 from typing import Final
 
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.errors import ConfigError, FailureKind
-from ktui._adapters.common.login_backoff import Clock, LoginBackoff
-from ktui._adapters.tunnels.relay_process import has_exited, last_line, wait_for_exit
-from ktui._adapters.tunnels.tunnel import UNKNOWN_HOST, Tunnel, TunnelError, tunnel_error
-from ktui._adapters.tunnels.watchdog import ProcessWatchdog
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import ConfigError, FailureKind
+from ktui.adapters.common.login_backoff import Clock, LoginBackoff
+from ktui.adapters.tunnels.relay_process import has_exited, last_line, wait_for_exit
+from ktui.adapters.tunnels.tunnel import UNKNOWN_HOST, Tunnel, TunnelError, tunnel_error
+from ktui.adapters.tunnels.watchdog import ProcessWatchdog
 
 PREFIX: Final = "ssh:"
 _DESTINATION: Final = re.compile(

@@ -8,8 +8,8 @@ import ssl
 from abc import ABC, abstractmethod
 from typing import Final
 
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.errors import FailureKind
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import FailureKind
 
 _VALID_HOST: Final = re.compile(
     r"[A-Za-z0-9_][A-Za-z0-9_.-]*|[0-9A-Fa-f:.]*:[0-9A-Fa-f:.]*(%[A-Za-z0-9_.-]+)?"

@@ -15,7 +15,7 @@ import threading
 from pathlib import Path
 from typing import ClassVar, Final
 
-from ktui._adapters.common.open_files import raise_open_file_limit
+from ktui.adapters.common.open_files import raise_open_file_limit
 
 _SCRIPT: Final = """
 trap '' INT TERM HUP QUIT TSTP

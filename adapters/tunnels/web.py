@@ -15,10 +15,10 @@ from functools import partial
 from typing import Any, Final
 from urllib.parse import urlsplit
 
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.formats import format_limit
-from ktui._adapters.tunnels.idle_sockets import IdleSocketPool
-from ktui._adapters.tunnels.tunnel import Tunnel, TunnelError
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.formats import format_limit
+from ktui.adapters.tunnels.idle_sockets import IdleSocketPool
+from ktui.adapters.tunnels.tunnel import Tunnel, TunnelError
 
 _MAX_RESPONSE_BYTES: Final = 128 << 20
 """The maximum size of a buffered response. It is large because each failed Connect task has a stack trace of

@@ -10,34 +10,34 @@ from dataclasses import replace
 from functools import partial
 from typing import TYPE_CHECKING, Final
 
-from ktui._adapters.client.client import NO_SUCH_TOPIC, KafkaClient
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.client.connections.pool import BrokerPool
-from ktui._adapters.client.protocol.acl_operation import AclOperation
-from ktui._adapters.client.requests.api_versions import METADATA_VERSION
-from ktui._adapters.client.requests.config_values import ConfigSource, ConfigValue
-from ktui._adapters.client.requests.describe_cluster import describe_cluster
-from ktui._adapters.client.requests.log_dirs import describe_log_dirs
-from ktui._adapters.client.requests.topic_settings import fetch_topic_overrides
-from ktui._adapters.client.requests.update_features import update_features
-from ktui._adapters.client.time_lookup.lookup import TimeLookup
-from ktui._adapters.client.time_lookup.results import NoRecord, UntimedRecordsError
-from ktui._adapters.client.types import OffsetAndTimestamp
-from ktui._adapters.cluster.model import ClusterSnapshot
-from ktui._adapters.common.errors import AdapterError, ProtocolError, RequestError
-from ktui._adapters.rates.sampling.broker_counters import MetricsEndpoint
-from ktui._adapters.safe_to_stop.probes import StopProbes
-from ktui._adapters.upgrades.facts import Evidence, UpgradeFacts
-from ktui._adapters.upgrades.findings import FormatCommand, UpgradeReport
-from ktui._adapters.upgrades.levels import Release
-from ktui._adapters.upgrades.nodes import NodeReader
-from ktui._adapters.upgrades.report import applicable_rules, build_report
-from ktui._adapters.upgrades.request_metrics import JOLOKIA_REQUEST, parse_request_metrics
-from ktui._adapters.upgrades.rules import TOPIC_KEYS
+from ktui.adapters.client.client import NO_SUCH_TOPIC, KafkaClient
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.client.requests.api_versions import METADATA_VERSION
+from ktui.adapters.client.requests.config_values import ConfigSource, ConfigValue
+from ktui.adapters.client.requests.describe_cluster import describe_cluster
+from ktui.adapters.client.requests.log_dirs import describe_log_dirs
+from ktui.adapters.client.requests.topic_settings import fetch_topic_overrides
+from ktui.adapters.client.requests.update_features import update_features
+from ktui.adapters.client.time_lookup.lookup import TimeLookup
+from ktui.adapters.client.time_lookup.results import NoRecord, UntimedRecordsError
+from ktui.adapters.client.types import OffsetAndTimestamp
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.common.errors import AdapterError, ProtocolError, RequestError
+from ktui.adapters.rates.sampling.broker_counters import MetricsEndpoint
+from ktui.adapters.safe_to_stop.probes import StopProbes
+from ktui.adapters.upgrades.facts import Evidence, UpgradeFacts
+from ktui.adapters.upgrades.findings import FormatCommand, UpgradeReport
+from ktui.adapters.upgrades.levels import Release
+from ktui.adapters.upgrades.nodes import NodeReader
+from ktui.adapters.upgrades.report import applicable_rules, build_report
+from ktui.adapters.upgrades.request_metrics import JOLOKIA_REQUEST, parse_request_metrics
+from ktui.adapters.upgrades.rules import TOPIC_KEYS
 
 if TYPE_CHECKING:
-    from ktui._adapters.zookeeper.source import ZooKeeperSource
+    from ktui.adapters.zookeeper.source import ZooKeeperSource
 
 _TOPICS_PER_REQUEST: Final = 1_000
 _FUTURE_LIMIT_MS: Final = 3_600_000

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from typing import Final
 
-from ktui._adapters.client.requests.config_values import ConfigValue
+from ktui.adapters.client.requests.config_values import ConfigValue
 
 QUORUM_TIMEOUTS: Final = tuple(
     f"controller.quorum.{name}.ms"

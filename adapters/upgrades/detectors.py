@@ -7,16 +7,16 @@ from dataclasses import replace
 from fnmatch import fnmatchcase
 from typing import Final
 
-from ktui._adapters.client.requests.api_versions import METADATA_VERSION
-from ktui._adapters.client.requests.config_values import ConfigSource, ConfigValue
-from ktui._adapters.cluster.model import MIN_ISR, BrokerState, Mode
-from ktui._adapters.cluster.partitions import Column, column
-from ktui._adapters.cluster.replica_sets import lookup_replicas
-from ktui._adapters.cluster.topics import Topic
-from ktui._adapters.common.formats import counted, first_few
-from ktui._adapters.upgrades.facts import Node, UpgradeFacts
-from ktui._adapters.upgrades.findings import Detector, Match
-from ktui._adapters.upgrades.levels import (
+from ktui.adapters.client.requests.api_versions import METADATA_VERSION
+from ktui.adapters.client.requests.config_values import ConfigSource, ConfigValue
+from ktui.adapters.cluster.model import MIN_ISR, BrokerState, Mode
+from ktui.adapters.cluster.partitions import Column, column
+from ktui.adapters.cluster.replica_sets import lookup_replicas
+from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.common.formats import counted, first_few
+from ktui.adapters.upgrades.facts import Node, UpgradeFacts
+from ktui.adapters.upgrades.findings import Detector, Match
+from ktui.adapters.upgrades.levels import (
     BRIDGE,
     ELR_VERSION,
     LEVELS,
@@ -26,9 +26,9 @@ from ktui._adapters.upgrades.levels import (
     pending_updates,
     protocol_level,
 )
-from ktui._adapters.upgrades.migration_znode import znode_fault
-from ktui._adapters.upgrades.route import Step, has_migration_started, is_metadata_copied, remaining_steps
-from ktui._frozen import frozen
+from ktui.adapters.upgrades.migration_znode import znode_fault
+from ktui.adapters.upgrades.route import Step, has_migration_started, is_metadata_copied, remaining_steps
+from ktui.frozen import frozen
 
 ConfigTest = Callable[[ConfigValue], bool]
 

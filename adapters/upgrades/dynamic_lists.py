@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from typing import Final
 
-from ktui._adapters.client.requests.config_values import ConfigValue
-from ktui._adapters.upgrades.detectors import DYNAMIC
+from ktui.adapters.client.requests.config_values import ConfigValue
+from ktui.adapters.upgrades.detectors import DYNAMIC
 
 UNIQUE_LISTS: Final = (
     "log.cleanup.policy", "metric.reporters", "*sasl.enabled.mechanisms",

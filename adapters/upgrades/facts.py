@@ -8,12 +8,12 @@ from dataclasses import field
 from enum import StrEnum
 from typing import Final, NamedTuple
 
-from ktui._adapters.client.requests.api_versions import METADATA_VERSION, ApiVersions, detect_mode
-from ktui._adapters.client.requests.config_values import ConfigSource, ConfigValue
-from ktui._adapters.cluster.model import ClusterSnapshot, Mode, Quorum
-from ktui._adapters.polling.releases import infer_release
-from ktui._adapters.upgrades.levels import BRIDGE, LEVELS, Release, release_for_level
-from ktui._frozen import frozen
+from ktui.adapters.client.requests.api_versions import METADATA_VERSION, ApiVersions, detect_mode
+from ktui.adapters.client.requests.config_values import ConfigSource, ConfigValue
+from ktui.adapters.cluster.model import ClusterSnapshot, Mode, Quorum
+from ktui.adapters.polling.releases import infer_release
+from ktui.adapters.upgrades.levels import BRIDGE, LEVELS, Release, release_for_level
+from ktui.frozen import frozen
 
 _RELEASE: Final = re.compile(r"(\d+)\.(\d+)")
 _MIGRATION_LEVELS: Final = range(LEVELS[Release(3, 4)], LEVELS[BRIDGE] + 1)

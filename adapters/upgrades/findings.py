@@ -7,10 +7,10 @@ from dataclasses import KW_ONLY, field
 from enum import StrEnum
 from typing import TypeAlias
 
-from ktui._adapters.upgrades.facts import Evidence, UpgradeFacts
-from ktui._adapters.upgrades.levels import Release
-from ktui._adapters.upgrades.route import Step
-from ktui._frozen import frozen
+from ktui.adapters.upgrades.facts import Evidence, UpgradeFacts
+from ktui.adapters.upgrades.levels import Release
+from ktui.adapters.upgrades.route import Step
+from ktui.frozen import frozen
 
 
 class FindingSeverity(StrEnum):

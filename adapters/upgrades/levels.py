@@ -9,9 +9,9 @@ import re
 from collections.abc import Mapping
 from typing import Final, NamedTuple
 
-from ktui._adapters.client.requests.api_versions import METADATA_VERSION
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.polling.releases import metadata_version_text
+from ktui.adapters.client.requests.api_versions import METADATA_VERSION
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.polling.releases import metadata_version_text
 
 ELR_VERSION: Final = "eligible.leader.replicas.version"
 

@@ -6,9 +6,9 @@ empty metadata to ZooKeeper, which deletes every topic (KAFKA-17146).
 
 from __future__ import annotations
 
-from ktui._adapters.common.errors import ProtocolError
-from ktui._adapters.upgrades.facts import UpgradeFacts
-from ktui._adapters.zookeeper.decode import MIGRATION, parse_integer, parse_json_object, parse_migration_node
+from ktui.adapters.common.errors import ProtocolError
+from ktui.adapters.upgrades.facts import UpgradeFacts
+from ktui.adapters.zookeeper.decode import MIGRATION, parse_integer, parse_json_object, parse_migration_node
 
 
 def znode_fault(facts: UpgradeFacts) -> str | None:

@@ -9,27 +9,27 @@ from dataclasses import replace
 from functools import partial
 from typing import Final
 
-from ktui._adapters.client.client import KafkaClient
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.connections.timeouts import network_timeout
-from ktui._adapters.client.requests.api_versions import api_versions
-from ktui._adapters.client.requests.broker_configs import describe_broker_config_entries
-from ktui._adapters.client.requests.config_values import config_values, decode_config_source
-from ktui._adapters.client.requests.describe_cluster import describe_cluster
-from ktui._adapters.client.requests.describe_quorum import QuorumResponse, describe_quorum
-from ktui._adapters.cluster.compatible import KAFKA_COMPATIBLE
-from ktui._adapters.cluster.model import MIN_ISR, Mode
-from ktui._adapters.cluster.problems.quorum_lag import is_caught_up
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.errors import (
+from ktui.adapters.client.client import KafkaClient
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.timeouts import network_timeout
+from ktui.adapters.client.requests.api_versions import api_versions
+from ktui.adapters.client.requests.broker_configs import describe_broker_config_entries
+from ktui.adapters.client.requests.config_values import config_values, decode_config_source
+from ktui.adapters.client.requests.describe_cluster import describe_cluster
+from ktui.adapters.client.requests.describe_quorum import QuorumResponse, describe_quorum
+from ktui.adapters.cluster.compatible import KAFKA_COMPATIBLE
+from ktui.adapters.cluster.model import MIN_ISR, Mode
+from ktui.adapters.cluster.problems.quorum_lag import is_caught_up
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import (
     AdapterError,
     NoResponseError,
     NotSupportedError,
     RequestError,
     WrongClusterError,
 )
-from ktui._adapters.polling.configured_controllers import configured_controllers
-from ktui._adapters.upgrades.facts import Evidence, Node, UpgradeFacts
+from ktui.adapters.polling.configured_controllers import configured_controllers
+from ktui.adapters.upgrades.facts import Evidence, Node, UpgradeFacts
 
 CONTROLLER_TIMEOUT_S: Final = 3.0
 """The wait for a controller that the user did not name. Firewalls often drop clients' packets to controllers."""

@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Final
 
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.upgrades.facts import Evidence, UpgradeFacts
-from ktui._adapters.upgrades.findings import Finding, FindingSeverity, FormatCommand, Rule, UpgradeReport
-from ktui._adapters.upgrades.levels import BRIDGE, NEWEST, Release
-from ktui._adapters.upgrades.route import Step, remaining_steps
-from ktui._adapters.upgrades.rules import RULES
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.upgrades.facts import Evidence, UpgradeFacts
+from ktui.adapters.upgrades.findings import Finding, FindingSeverity, FormatCommand, Rule, UpgradeReport
+from ktui.adapters.upgrades.levels import BRIDGE, NEWEST, Release
+from ktui.adapters.upgrades.route import Step, remaining_steps
+from ktui.adapters.upgrades.rules import RULES
 
 _GAPS: Final[Mapping[Evidence, tuple[str, str]]] = {
     Evidence.NODES: ("a node did not respond", "Make the node reachable, and check again."),

@@ -6,8 +6,8 @@ import json
 from collections.abc import Iterator, Mapping
 from typing import Final
 
-from ktui._adapters.rates.metrics_text import jolokia_samples, prometheus_samples
-from ktui._adapters.upgrades.facts import ClientRequests
+from ktui.adapters.rates.metrics_text import jolokia_samples, prometheus_samples
+from ktui.adapters.upgrades.facts import ClientRequests
 
 JOLOKIA_REQUEST: Final = json.dumps([
     {"type": "read", "mbean": f"kafka.network:type=RequestMetrics,name={name},*", "attribute": "Count"}

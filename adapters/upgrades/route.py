@@ -6,11 +6,11 @@ from collections.abc import Iterator, Mapping
 from enum import StrEnum
 from typing import Final
 
-from ktui._adapters.client.requests.api_versions import METADATA_VERSION
-from ktui._adapters.common.suggestions import SuggestedCommand
-from ktui._adapters.upgrades.facts import UpgradeFacts
-from ktui._adapters.upgrades.levels import BRIDGE, LEVELS, FeatureUpdate, Release, pending_updates
-from ktui._adapters.upgrades.migration_znode import znode_fault
+from ktui.adapters.client.requests.api_versions import METADATA_VERSION
+from ktui.adapters.common.suggestions import SuggestedCommand
+from ktui.adapters.upgrades.facts import UpgradeFacts
+from ktui.adapters.upgrades.levels import BRIDGE, LEVELS, FeatureUpdate, Release, pending_updates
+from ktui.adapters.upgrades.migration_znode import znode_fault
 
 
 class Step(StrEnum):

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from typing import Final
 
-from ktui._adapters.cluster.model import Mode
-from ktui._adapters.upgrades import config_limits
-from ktui._adapters.upgrades import detectors as find
-from ktui._adapters.upgrades.detectors import (
+from ktui.adapters.cluster.model import Mode
+from ktui.adapters.upgrades import config_limits
+from ktui.adapters.upgrades import detectors as find
+from ktui.adapters.upgrades.detectors import (
     DYNAMIC,
     BrokerSetting,
     RejectedSetting,
@@ -16,11 +16,11 @@ from ktui._adapters.upgrades.detectors import (
     always,
     below,
 )
-from ktui._adapters.upgrades.dynamic_lists import UNIQUE_LISTS, has_dynamic_duplicate
-from ktui._adapters.upgrades.facts import Evidence
-from ktui._adapters.upgrades.findings import FindingSeverity, Rule
-from ktui._adapters.upgrades.levels import BRIDGE, Release
-from ktui._adapters.upgrades.route import Step
+from ktui.adapters.upgrades.dynamic_lists import UNIQUE_LISTS, has_dynamic_duplicate
+from ktui.adapters.upgrades.facts import Evidence
+from ktui.adapters.upgrades.findings import FindingSeverity, Rule
+from ktui.adapters.upgrades.levels import BRIDGE, Release
+from ktui.adapters.upgrades.route import Step
 
 _BLOCKER, _WARNING, _MANUAL = FindingSeverity.BLOCKER, FindingSeverity.WARNING, FindingSeverity.MANUAL
 _BEFORE_START: Final = (Step.START_MIGRATION,)

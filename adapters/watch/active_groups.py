@@ -8,15 +8,15 @@ from collections.abc import Callable
 from math import inf
 from typing import Final
 
-from ktui._adapters.cluster.model import ClusterSnapshot
-from ktui._adapters.common.steps import Steps, run_steps, run_steps_sync
-from ktui._adapters.groups.activity.ledger import ActivityLedger
-from ktui._adapters.groups.activity.stored import decode_ledger, encode_ledger
-from ktui._adapters.groups.availability import Availability
-from ktui._adapters.groups.model import LastActive
-from ktui._adapters.groups.snapshot import GroupsSnapshot
-from ktui._adapters.live.state_publisher import ClusterState
-from ktui._adapters.watch.state_store import WatchStateStore
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.common.steps import Steps, run_steps, run_steps_sync
+from ktui.adapters.groups.activity.ledger import ActivityLedger
+from ktui.adapters.groups.activity.stored import decode_ledger, encode_ledger
+from ktui.adapters.groups.availability import Availability
+from ktui.adapters.groups.model import LastActive
+from ktui.adapters.groups.snapshot import GroupsSnapshot
+from ktui.adapters.live.state_publisher import ClusterState
+from ktui.adapters.watch.state_store import WatchStateStore
 
 FILE: Final = "groups"
 UPDATE_INTERVAL_S: Final = 5.0

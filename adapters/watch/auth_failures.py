@@ -15,15 +15,15 @@ from http import HTTPStatus
 from math import inf, isinf
 from typing import Any, Final
 
-from ktui._adapters.authentication.credential_files import credential_file_digest
-from ktui._adapters.authentication.security import OAuthLogin, PasswordLogin, Security
-from ktui._adapters.common.errors import AllAddressesFailedError, ConnectError, ConnectStep
-from ktui._adapters.common.login_backoff import LOGIN_BACKOFFS_S
-from ktui._adapters.common.secret import Secret
-from ktui._adapters.common.web_address import WebAddress
-from ktui._adapters.tunnels.login_gate import CredentialsRejectedError, login_gate_for
-from ktui._adapters.watch.state_store import WatchStateStore
-from ktui._frozen import frozen
+from ktui.adapters.authentication.credential_files import credential_file_digest
+from ktui.adapters.authentication.security import OAuthLogin, PasswordLogin, Security
+from ktui.adapters.common.errors import AllAddressesFailedError, ConnectError, ConnectStep
+from ktui.adapters.common.login_backoff import LOGIN_BACKOFFS_S
+from ktui.adapters.common.secret import Secret
+from ktui.adapters.common.web_address import WebAddress
+from ktui.adapters.tunnels.login_gate import CredentialsRejectedError, login_gate_for
+from ktui.adapters.watch.state_store import WatchStateStore
+from ktui.frozen import frozen
 
 _PBKDF2_ITERATIONS: Final = 10_000
 _FINGERPRINT_BYTES: Final = 3

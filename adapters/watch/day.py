@@ -7,8 +7,8 @@ from enum import StrEnum
 from pathlib import Path
 from typing import Any, Final
 
-from ktui._adapters.watch.state_store import WatchStateStore
-from ktui._frozen import frozen
+from ktui.adapters.watch.state_store import WatchStateStore
+from ktui.frozen import frozen
 
 FILE: Final = "day"
 DAY_S: Final = 86_400.0

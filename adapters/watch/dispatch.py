@@ -7,11 +7,11 @@ import contextlib
 from collections.abc import Callable, Mapping, Sequence
 from typing import Final, TypeAlias
 
-from ktui._adapters.alerts.receivers import Receiver
-from ktui._adapters.alerts.sender import AlertSender
-from ktui._adapters.alerts.tracker import AlertTracker
-from ktui._adapters.common import daemon_thread
-from ktui._adapters.common.errors import ConfigError
+from ktui.adapters.alerts.receivers import Receiver
+from ktui.adapters.alerts.sender import AlertSender
+from ktui.adapters.alerts.tracker import AlertTracker
+from ktui.adapters.common import daemon_thread
+from ktui.adapters.common.errors import ConfigError
 
 RELOAD_INTERVAL_S: Final = 60.0
 """The interval between attempts to read an unreadable address."""

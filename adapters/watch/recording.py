@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.live.connect import LiveCluster
-from ktui._adapters.recordings.directories.locations import cluster_directory
-from ktui._adapters.recordings.directories.writer import RecordingDirectory, RecordingRetention
-from ktui._adapters.recordings.recorder import RecorderProgress
-from ktui._adapters.recordings.session import record_into
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.live.connect import LiveCluster
+from ktui.adapters.recordings.directories.locations import cluster_directory
+from ktui.adapters.recordings.directories.writer import RecordingDirectory, RecordingRetention
+from ktui.adapters.recordings.recorder import RecorderProgress
+from ktui.adapters.recordings.session import record_into
 
 
 class WatchRecorder:

@@ -7,9 +7,9 @@ from __future__ import annotations
 
 from typing import Any, Final, NamedTuple
 
-from ktui._adapters.alerts.model import Sighting
-from ktui._adapters.problems.model import ProblemKind, Severity
-from ktui._adapters.watch.state_store import WatchStateStore
+from ktui.adapters.alerts.model import Sighting
+from ktui.adapters.problems.model import ProblemKind, Severity
+from ktui.adapters.watch.state_store import WatchStateStore
 
 FILE: Final = "cluster-id"
 KEY: Final = f"{ProblemKind.CLUSTER_MISMATCH}:replaced"

@@ -12,12 +12,12 @@ from pathlib import Path
 from typing import Any, Final, TypeVar
 from urllib.parse import quote
 
-from ktui._adapters.changes.audit import default_state_directory
-from ktui._adapters.common.atomic_file import write_atomically
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.common.file_lock import lock_now
+from ktui.adapters.changes.audit import default_state_directory
+from ktui.adapters.common.atomic_file import write_atomically
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.common.file_lock import lock_now
 
-log = logging.getLogger("ktui.adapters.watching.state_store")
+log = logging.getLogger(__name__)
 
 T = TypeVar("T")
 

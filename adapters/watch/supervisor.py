@@ -10,24 +10,24 @@ from math import inf, isinf
 from pathlib import Path
 from typing import Any, Final
 
-from ktui._adapters.alerts.causes import NO_RESPONSE_YET
-from ktui._adapters.client.connections.blocking.policy import Role
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.client.connections.gate.activity import automatic
-from ktui._adapters.common import daemon_thread
-from ktui._adapters.common.errors import ConfigError, ConnectError, ConnectStep, WrongClusterError
-from ktui._adapters.common.secret import Secret
-from ktui._adapters.live.connect import LiveCluster, make_cluster
-from ktui._adapters.live.state_publisher import ClusterState, StatePublisher
-from ktui._adapters.problems.limits import NO_LIMITS
-from ktui._adapters.problems.tracker import LATEST_CHANGES
-from ktui._adapters.watch.auth_failures import (
+from ktui.adapters.alerts.causes import NO_RESPONSE_YET
+from ktui.adapters.client.connections.blocking.policy import Role
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.connections.gate.activity import automatic
+from ktui.adapters.common import daemon_thread
+from ktui.adapters.common.errors import ConfigError, ConnectError, ConnectStep, WrongClusterError
+from ktui.adapters.common.secret import Secret
+from ktui.adapters.live.connect import LiveCluster, make_cluster
+from ktui.adapters.live.state_publisher import ClusterState, StatePublisher
+from ktui.adapters.problems.limits import NO_LIMITS
+from ktui.adapters.problems.tracker import LATEST_CHANGES
+from ktui.adapters.watch.auth_failures import (
     AuthFailureStore,
     ConnectAuthTracker,
     combined_credentials,
     failed_before_authentication,
 )
-from ktui._adapters.watch.state_store import WatchStateStore
+from ktui.adapters.watch.state_store import WatchStateStore
 
 MAX_SILENCE_S: Final = 30.0
 RELOAD_INTERVAL_S: Final = 5.0

@@ -13,19 +13,19 @@ from functools import partial
 from math import inf
 from typing import Final
 
-from ktui._adapters.alerts import causes
-from ktui._adapters.alerts.causes import NO_RESPONSE_YET
-from ktui._adapters.alerts.lasting_lag import is_still_lagging
-from ktui._adapters.alerts.model import BLIND, Alert, Sighting
-from ktui._adapters.alerts.receivers import Receiver
-from ktui._adapters.alerts.tracker import AlertTracker, parse_receipt
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.live.connect import LiveCluster
-from ktui._adapters.live.state_publisher import ClusterState
-from ktui._adapters.live.supervision import supervise_watch
-from ktui._adapters.metrics.exporter import MetricsExporter
-from ktui._adapters.metrics.offset_poller import PERIOD_S, STALE_GRACE_S
-from ktui._adapters.metrics.text import (
+from ktui.adapters.alerts import causes
+from ktui.adapters.alerts.causes import NO_RESPONSE_YET
+from ktui.adapters.alerts.lasting_lag import is_still_lagging
+from ktui.adapters.alerts.model import BLIND, Alert, Sighting
+from ktui.adapters.alerts.receivers import Receiver
+from ktui.adapters.alerts.tracker import AlertTracker, parse_receipt
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.live.connect import LiveCluster
+from ktui.adapters.live.state_publisher import ClusterState
+from ktui.adapters.live.supervision import supervise_watch
+from ktui.adapters.metrics.exporter import MetricsExporter
+from ktui.adapters.metrics.offset_poller import PERIOD_S, STALE_GRACE_S
+from ktui.adapters.metrics.text import (
     CompressedPage,
     MetricFamily,
     MetricsPage,
@@ -33,19 +33,19 @@ from ktui._adapters.metrics.text import (
     compress_page,
     format_labels,
 )
-from ktui._adapters.problems.limits import LAG_KINDS, NO_LIMITS
-from ktui._adapters.problems.model import Problem, ProblemKind, Severity
-from ktui._adapters.problems.tracker import NOT_CHECKED, ProblemsSnapshot
-from ktui._adapters.rates.sleep import SleepDetector
-from ktui._adapters.watch import day
-from ktui._adapters.watch.active_groups import ActiveGroups
-from ktui._adapters.watch.day import HealthHistory, HealthState
-from ktui._adapters.watch.dispatch import AlertDispatcher, ReceiverLoaders
-from ktui._adapters.watch.recording import WatchRecorder
-from ktui._adapters.watch.replacement import ReplacementDetector
-from ktui._adapters.watch.state_store import WatchStateStore
-from ktui._adapters.watch.supervisor import ClusterSupervisor
-from ktui._frozen import frozen
+from ktui.adapters.problems.limits import LAG_KINDS, NO_LIMITS
+from ktui.adapters.problems.model import Problem, ProblemKind, Severity
+from ktui.adapters.problems.tracker import NOT_CHECKED, ProblemsSnapshot
+from ktui.adapters.rates.sleep import SleepDetector
+from ktui.adapters.watch import day
+from ktui.adapters.watch.active_groups import ActiveGroups
+from ktui.adapters.watch.day import HealthHistory, HealthState
+from ktui.adapters.watch.dispatch import AlertDispatcher, ReceiverLoaders
+from ktui.adapters.watch.recording import WatchRecorder
+from ktui.adapters.watch.replacement import ReplacementDetector
+from ktui.adapters.watch.state_store import WatchStateStore
+from ktui.adapters.watch.supervisor import ClusterSupervisor
+from ktui.frozen import frozen
 
 UP: Final = MetricFamily("ktui_up", "1 if the cluster is reachable.")
 LAST_RESPONSE: Final = MetricFamily(

@@ -10,11 +10,11 @@ import re
 from collections.abc import Iterable
 from typing import Any, ClassVar, Final
 
-from ktui._adapters.cluster.events import AclsChanged, ClusterEvent
-from ktui._adapters.zookeeper.branch import Branch, ListChildren
-from ktui._adapters.zookeeper.connection.wire import NO_NODE, ZNode
-from ktui._adapters.zookeeper.decode import UnreadableNodeError, parse_json_object
-from ktui._adapters.zookeeper.reporter import zookeeper_stamp
+from ktui.adapters.cluster.events import AclsChanged, ClusterEvent
+from ktui.adapters.zookeeper.branch import Branch, ListChildren
+from ktui.adapters.zookeeper.connection.wire import NO_NODE, ZNode
+from ktui.adapters.zookeeper.decode import UnreadableNodeError, parse_json_object
+from ktui.adapters.zookeeper.reporter import zookeeper_stamp
 
 ACL: Final = "/kafka-acl"
 EXTENDED_ACL: Final = "/kafka-acl-extended"

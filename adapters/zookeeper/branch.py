@@ -6,8 +6,8 @@ from abc import ABC, abstractmethod
 from collections.abc import Awaitable, Callable, Iterable
 from typing import ClassVar, TypeAlias
 
-from ktui._adapters.cluster.events import ClusterEvent
-from ktui._adapters.zookeeper.connection.wire import ZNode
+from ktui.adapters.cluster.events import ClusterEvent
+from ktui.adapters.zookeeper.connection.wire import ZNode
 
 ListChildren: TypeAlias = Callable[[str], Awaitable[Iterable[str]]]
 """A function that lists the children of a znode, and returns nothing if the znode does not exist."""

@@ -7,12 +7,12 @@ import time
 from collections.abc import Iterable
 from typing import Final
 
-from ktui._adapters.common.errors import AdapterError, AuthorizationError, NoResponseError
-from ktui._adapters.zookeeper.branch import Branch
-from ktui._adapters.zookeeper.connection.protocol import ZkSession
-from ktui._adapters.zookeeper.connection.wire import NO_AUTH, ZNode, decode_nodes
-from ktui._adapters.zookeeper.decode import UnreadableNodeError
-from ktui._adapters.zookeeper.reporter import SourceReporter, summarize_unreadable
+from ktui.adapters.common.errors import AdapterError, AuthorizationError, NoResponseError
+from ktui.adapters.zookeeper.branch import Branch
+from ktui.adapters.zookeeper.connection.protocol import ZkSession
+from ktui.adapters.zookeeper.connection.wire import NO_AUTH, ZNode, decode_nodes
+from ktui.adapters.zookeeper.decode import UnreadableNodeError
+from ktui.adapters.zookeeper.reporter import SourceReporter, summarize_unreadable
 
 BATCH_SIZE: Final = 500
 """The number of znodes per request during a full read."""

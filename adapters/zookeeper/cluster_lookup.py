@@ -5,10 +5,10 @@ from __future__ import annotations
 import asyncio
 from typing import Final
 
-from ktui._adapters.client.connections.blocking.guard import Registrations
-from ktui._adapters.cluster.model import Mode
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.errors import (
+from ktui.adapters.client.connections.blocking.guard import Registrations
+from ktui.adapters.cluster.model import Mode
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import (
     AuthorizationError,
     ConfigError,
     ConnectStep,
@@ -16,12 +16,12 @@ from ktui._adapters.common.errors import (
     NoResponseError,
     ZooKeeperConnectError,
 )
-from ktui._adapters.zookeeper.connection.ensemble import Ensemble
-from ktui._adapters.zookeeper.connection.protocol import OpenSession, SessionState, ZkSession
-from ktui._adapters.zookeeper.connection.session import KazooSession
-from ktui._adapters.zookeeper.connection.wire import decode_nodes
-from ktui._adapters.zookeeper.connection.zk_config import NO_ZK_CONFIG, ZkConfig
-from ktui._adapters.zookeeper.decode import (
+from ktui.adapters.zookeeper.connection.ensemble import Ensemble
+from ktui.adapters.zookeeper.connection.protocol import OpenSession, SessionState, ZkSession
+from ktui.adapters.zookeeper.connection.session import KazooSession
+from ktui.adapters.zookeeper.connection.wire import decode_nodes
+from ktui.adapters.zookeeper.connection.zk_config import NO_ZK_CONFIG, ZkConfig
+from ktui.adapters.zookeeper.decode import (
     BROKER_IDS,
     CLUSTER_ID,
     CONTROLLER,
@@ -29,8 +29,8 @@ from ktui._adapters.zookeeper.decode import (
     parse_cluster_id,
     parse_controller,
 )
-from ktui._adapters.zookeeper.registered_brokers import parse_broker_registration
-from ktui._frozen import frozen
+from ktui.adapters.zookeeper.registered_brokers import parse_broker_registration
+from ktui.frozen import frozen
 
 POLL_INTERVAL_S: Final = 0.02
 MAX_CONNECT_ROUNDS: Final = 2

@@ -9,12 +9,12 @@ from collections.abc import Iterable, Mapping
 from typing import ClassVar, Final
 from urllib.parse import unquote
 
-from ktui._adapters.cluster.events import ClusterEvent, ConfigsChanged
-from ktui._adapters.cluster.redaction import is_sensitive, redact_value
-from ktui._adapters.zookeeper.branch import Branch, ListChildren
-from ktui._adapters.zookeeper.connection.wire import NO_NODE, ZNode
-from ktui._adapters.zookeeper.decode import CONFIG, CONFIG_CHANGES, DEFAULT_ENTITY, parse_config_overrides
-from ktui._adapters.zookeeper.reporter import zookeeper_stamp
+from ktui.adapters.cluster.events import ClusterEvent, ConfigsChanged
+from ktui.adapters.cluster.redaction import is_sensitive, redact_value
+from ktui.adapters.zookeeper.branch import Branch, ListChildren
+from ktui.adapters.zookeeper.connection.wire import NO_NODE, ZNode
+from ktui.adapters.zookeeper.decode import CONFIG, CONFIG_CHANGES, DEFAULT_ENTITY, parse_config_overrides
+from ktui.adapters.zookeeper.reporter import zookeeper_stamp
 
 _RESOURCE_TYPES: Final = {
     "topics": "topic", "brokers": "broker", "users": "user", "clients": "client-id", "ips": "ip",

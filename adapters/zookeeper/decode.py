@@ -12,8 +12,8 @@ from binascii import Error as Base64Error
 from collections.abc import Mapping
 from typing import Any, Final
 
-from ktui._adapters.common.errors import ProtocolError
-from ktui._frozen import frozen
+from ktui.adapters.common.errors import ProtocolError
+from ktui.frozen import frozen
 
 CLUSTER_ID: Final = "/cluster/id"
 CONTROLLER: Final = "/controller"

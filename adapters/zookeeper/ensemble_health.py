@@ -6,9 +6,9 @@ import re
 from collections.abc import Collection, Sequence
 from typing import Final, NamedTuple
 
-from ktui._adapters.cluster.problems.controllers import quorum_majority
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.zookeeper.connection.server_status import ServerStatus
+from ktui.adapters.cluster.problems.controllers import quorum_majority
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.zookeeper.connection.server_status import ServerStatus
 
 OBSERVER: Final = "observer"
 _VOTER: Final = re.compile(rb"^server\.\d+=[^;\n]*:participant", re.MULTILINE)

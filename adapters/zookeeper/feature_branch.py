@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping
 from typing import ClassVar
 
-from ktui._adapters.cluster.events import ClusterEvent, FeaturesChanged
-from ktui._adapters.zookeeper.branch import Branch, ListChildren
-from ktui._adapters.zookeeper.connection.wire import NO_NODE, ZNode
-from ktui._adapters.zookeeper.decode import FEATURE, parse_feature_node
-from ktui._adapters.zookeeper.reporter import zookeeper_stamp
+from ktui.adapters.cluster.events import ClusterEvent, FeaturesChanged
+from ktui.adapters.zookeeper.branch import Branch, ListChildren
+from ktui.adapters.zookeeper.connection.wire import NO_NODE, ZNode
+from ktui.adapters.zookeeper.decode import FEATURE, parse_feature_node
+from ktui.adapters.zookeeper.reporter import zookeeper_stamp
 
 
 class FeatureBranch(Branch):

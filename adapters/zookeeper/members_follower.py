@@ -8,13 +8,13 @@ import time
 from collections.abc import Awaitable, Callable, Mapping
 from typing import Final, TypeAlias
 
-from ktui._adapters.cluster.events import BrokersChanged, ClusterIdentified, ControllerChanged, Stamp
-from ktui._adapters.cluster.model import LEFT_ZOOKEEPER, Broker, Controller, Migration, Mode
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.errors import AdapterError, AuthorizationError, NoResponseError
-from ktui._adapters.zookeeper.connection.protocol import ZkSession
-from ktui._adapters.zookeeper.connection.wire import NO_NODE, ZNode, decode_nodes
-from ktui._adapters.zookeeper.decode import (
+from ktui.adapters.cluster.events import BrokersChanged, ClusterIdentified, ControllerChanged, Stamp
+from ktui.adapters.cluster.model import LEFT_ZOOKEEPER, Broker, Controller, Migration, Mode
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import AdapterError, AuthorizationError, NoResponseError
+from ktui.adapters.zookeeper.connection.protocol import ZkSession
+from ktui.adapters.zookeeper.connection.wire import NO_NODE, ZNode, decode_nodes
+from ktui.adapters.zookeeper.decode import (
     BROKER_IDS,
     CLUSTER_ID,
     CONTROLLER,
@@ -27,8 +27,8 @@ from ktui._adapters.zookeeper.decode import (
     parse_controller_epoch,
     parse_migration_node,
 )
-from ktui._adapters.zookeeper.registered_brokers import BrokerNode, parse_broker_registration
-from ktui._adapters.zookeeper.reporter import SourceReporter, summarize_unreadable, zookeeper_stamp
+from ktui.adapters.zookeeper.registered_brokers import BrokerNode, parse_broker_registration
+from ktui.adapters.zookeeper.reporter import SourceReporter, summarize_unreadable, zookeeper_stamp
 
 FULL_READ_INTERVAL_S: Final = 5.0
 """The interval between full reads. A broker that leaves and returns between two reads fires no new watch."""

@@ -10,10 +10,10 @@ import re
 from collections.abc import Mapping, Sequence
 from typing import Final
 
-from ktui._adapters.cluster.model import Broker, BrokerState
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.zookeeper.decode import BROKER_IDS, parse_integer, parse_json_object
-from ktui._frozen import frozen
+from ktui.adapters.cluster.model import Broker, BrokerState
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.zookeeper.decode import BROKER_IDS, parse_integer, parse_json_object
+from ktui.frozen import frozen
 
 _ENDPOINT: Final = re.compile(r"([^:/]+)://\[?([0-9a-zA-Z\-_%._:]*)\]?:(-?\d+)")
 PROTOCOLS: Final = frozenset({"PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"})

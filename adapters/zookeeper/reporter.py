@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import time
 
-from ktui._adapters.cluster.events import ClusterEvent, SourceName, SourceState, Stamp
-from ktui._adapters.cluster.source import EventSink
-from ktui._adapters.common.errors import FailureKind
+from ktui.adapters.cluster.events import ClusterEvent, SourceName, SourceState, Stamp
+from ktui.adapters.cluster.source import EventSink
+from ktui.adapters.common.errors import FailureKind
 
 WHERE = "zookeeper"
 

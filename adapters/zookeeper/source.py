@@ -10,29 +10,29 @@ import time
 from collections.abc import Callable, Collection, Coroutine
 from typing import Any, Final, NoReturn, Protocol
 
-from ktui._adapters.client.connections.blocking.guard import Registrations
-from ktui._adapters.cluster.events import Gap, SourceName
-from ktui._adapters.cluster.model import LEFT_ZOOKEEPER, NO_ZOOKEEPER, ZOOKEEPER_NOT_RESPONDING
-from ktui._adapters.cluster.source import EventSink
-from ktui._adapters.common import daemon_thread
-from ktui._adapters.common.errors import AdapterError, FailureKind, NoResponseError
-from ktui._adapters.zookeeper.acl_branch import AclBranch
-from ktui._adapters.zookeeper.branch_follower import BranchFollower
-from ktui._adapters.zookeeper.cluster_lookup import read_registrations
-from ktui._adapters.zookeeper.config_branch import ConfigBranch
-from ktui._adapters.zookeeper.connection.ensemble import Ensemble
-from ktui._adapters.zookeeper.connection.protocol import OpenSession, SessionState, ZkSession
-from ktui._adapters.zookeeper.connection.reads import ZNodeReader
-from ktui._adapters.zookeeper.connection.server_status import NO_QUORUM, ServerStatus, read_server_statuses
-from ktui._adapters.zookeeper.connection.session import KazooSession
-from ktui._adapters.zookeeper.connection.srvr import SrvrQuery
-from ktui._adapters.zookeeper.connection.zk_config import NO_ZK_CONFIG, ZkConfig
-from ktui._adapters.zookeeper.decode import CONTROLLER, DELETE_TOPICS, MIGRATION, parse_controller
-from ktui._adapters.zookeeper.ensemble_health import count_voters
-from ktui._adapters.zookeeper.feature_branch import FeatureBranch
-from ktui._adapters.zookeeper.members_follower import MembersFollower
-from ktui._adapters.zookeeper.reporter import SourceReporter, zookeeper_stamp
-from ktui._adapters.zookeeper.topics.topics_follower import TopicsFollower
+from ktui.adapters.client.connections.blocking.guard import Registrations
+from ktui.adapters.cluster.events import Gap, SourceName
+from ktui.adapters.cluster.model import LEFT_ZOOKEEPER, NO_ZOOKEEPER, ZOOKEEPER_NOT_RESPONDING
+from ktui.adapters.cluster.source import EventSink
+from ktui.adapters.common import daemon_thread
+from ktui.adapters.common.errors import AdapterError, FailureKind, NoResponseError
+from ktui.adapters.zookeeper.acl_branch import AclBranch
+from ktui.adapters.zookeeper.branch_follower import BranchFollower
+from ktui.adapters.zookeeper.cluster_lookup import read_registrations
+from ktui.adapters.zookeeper.config_branch import ConfigBranch
+from ktui.adapters.zookeeper.connection.ensemble import Ensemble
+from ktui.adapters.zookeeper.connection.protocol import OpenSession, SessionState, ZkSession
+from ktui.adapters.zookeeper.connection.reads import ZNodeReader
+from ktui.adapters.zookeeper.connection.server_status import NO_QUORUM, ServerStatus, read_server_statuses
+from ktui.adapters.zookeeper.connection.session import KazooSession
+from ktui.adapters.zookeeper.connection.srvr import SrvrQuery
+from ktui.adapters.zookeeper.connection.zk_config import NO_ZK_CONFIG, ZkConfig
+from ktui.adapters.zookeeper.decode import CONTROLLER, DELETE_TOPICS, MIGRATION, parse_controller
+from ktui.adapters.zookeeper.ensemble_health import count_voters
+from ktui.adapters.zookeeper.feature_branch import FeatureBranch
+from ktui.adapters.zookeeper.members_follower import MembersFollower
+from ktui.adapters.zookeeper.reporter import SourceReporter, zookeeper_stamp
+from ktui.adapters.zookeeper.topics.topics_follower import TopicsFollower
 
 CONNECTION: Final = NO_ZOOKEEPER[0]
 VALUES: Final = "values"

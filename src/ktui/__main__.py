@@ -1,6 +1,6 @@
 """Runs the ``ktui`` command as ``python -m ktui``."""
 
-from ktui._tui.cli import main
+from ktui.tui.cli import main
 
 if __name__ == "__main__":
     main()

@@ -15,9 +15,9 @@ from confluent_kafka.admin import (  # type: ignore[attr-defined]
     ResourceType,
 )
 
-from ktui._adapters.acls.model import ResourceKind
-from ktui._adapters.sandbox.listeners import GUEST
-from ktui._tui.actions.permissions import RequiredPermission
+from ktui.adapters.acls.model import ResourceKind
+from ktui.adapters.sandbox.listeners import GUEST
+from ktui.tui.actions.permissions import RequiredPermission
 from tests.support.clients.independent import wait_until
 
 PRINCIPAL: Final = f"User:{GUEST}"

@@ -12,10 +12,10 @@ from contextlib import contextmanager
 from pathlib import Path
 from typing import Any, Final
 
-from ktui._adapters.sandbox.artifacts.java import find_java
-from ktui._adapters.sandbox.locked_jars import LockedJar
-from ktui._adapters.sandbox.nodes.ports import claim_ports
-from ktui._adapters.sandbox.spec import HOST
+from ktui.adapters.sandbox.artifacts.java import find_java
+from ktui.adapters.sandbox.locked_jars import LockedJar
+from ktui.adapters.sandbox.nodes.ports import claim_ports
+from ktui.adapters.sandbox.spec import HOST
 from tests.support.clients.independent import wait_until
 from tests.support.programs.maven import cached_artifact
 

@@ -6,7 +6,7 @@ from typing import Final
 
 import pytest
 
-from ktui._adapters.sandbox.spec import SandboxMode
+from ktui.adapters.sandbox.spec import SandboxMode
 
 AUTHORIZERS: Final = {
     SandboxMode.KRAFT: "org.apache.kafka.metadata.authorizer.StandardAuthorizer",

@@ -15,8 +15,8 @@ from uuid import uuid4
 from confluent_kafka import Consumer, Producer, TopicPartition
 from confluent_kafka.admin import AdminClient
 
-from ktui._adapters.changes.change import Change
-from ktui._adapters.changes.plan import ChangeOutcome, ChangeProgress
+from ktui.adapters.changes.change import Change
+from ktui.adapters.changes.plan import ChangeOutcome, ChangeProgress
 from tests.integration.real import Real
 from tests.support.clients.independent import retry_transient, wait_until
 from tests.support.patience import SERVER_PATIENCE_S

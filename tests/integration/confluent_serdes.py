@@ -12,8 +12,8 @@ from confluent_kafka.schema_registry.protobuf import ProtobufDeserializer, Proto
 from confluent_kafka.serialization import MessageField, SerializationContext
 from google.protobuf import json_format, message_factory
 
-from ktui._adapters.records.decoding.protobuf import build_file_descriptor
-from ktui._adapters.records.decoding.registry_client import RegistryClient
+from ktui.adapters.records.decoding.protobuf import build_file_descriptor
+from ktui.adapters.records.decoding.registry_client import RegistryClient
 from tests.integration.apicurio import Apicurio
 
 ITEM: Final = {"type": "record", "name": "shop.Item", "fields": [{"name": "sku", "type": "string"}]}

@@ -10,15 +10,15 @@ from contextlib import ExitStack, contextmanager
 from pathlib import Path
 from typing import Final
 
-from ktui._adapters.sandbox.artifacts.downloads import class_path
-from ktui._adapters.sandbox.artifacts.java import find_java
-from ktui._adapters.sandbox.cluster import Sandbox
-from ktui._adapters.sandbox.launch import Runtime
-from ktui._adapters.sandbox.locked_jars import release_name
-from ktui._adapters.sandbox.nodes.readiness import brokers_known_to
-from ktui._adapters.sandbox.properties import properties_text
-from ktui._adapters.sandbox.releases import exact_version
-from ktui._adapters.sandbox.spec import HOST, FaultAction, Role
+from ktui.adapters.sandbox.artifacts.downloads import class_path
+from ktui.adapters.sandbox.artifacts.java import find_java
+from ktui.adapters.sandbox.cluster import Sandbox
+from ktui.adapters.sandbox.launch import Runtime
+from ktui.adapters.sandbox.locked_jars import release_name
+from ktui.adapters.sandbox.nodes.readiness import brokers_known_to
+from ktui.adapters.sandbox.properties import properties_text
+from ktui.adapters.sandbox.releases import exact_version
+from ktui.adapters.sandbox.spec import HOST, FaultAction, Role
 from tests.integration.security_node import running
 from tests.support.clients.independent import PlainZooKeeper, wait_until
 from tests.support.network.non_kafka_servers import Forwarder

@@ -6,7 +6,7 @@ import os
 from pathlib import Path
 from typing import Final
 
-from ktui._adapters.sandbox.spec import SandboxMode, SandboxSpec
+from ktui.adapters.sandbox.spec import SandboxMode, SandboxSpec
 
 SEED: Final = int(os.environ.get("KTUI_TEST_SEED", "4101"))
 TOPOLOGIES: Final = {

@@ -6,7 +6,7 @@ import json
 import subprocess
 from typing import Any
 
-from ktui._adapters.sandbox.cluster import Sandbox
+from ktui.adapters.sandbox.cluster import Sandbox
 from tests.support.programs.commands import run_command
 from tests.support.programs.terminal import ktui
 

@@ -8,7 +8,7 @@ import sys
 from pathlib import Path
 from typing import Final
 
-from ktui._adapters.sandbox.cluster import Sandbox
+from ktui.adapters.sandbox.cluster import Sandbox
 from tests.support.programs.commands import run_command
 
 ROOT: Final = Path(__file__).resolve().parents[2]

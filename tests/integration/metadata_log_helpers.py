@@ -8,12 +8,12 @@ from collections.abc import Sequence
 from dataclasses import replace
 from typing import Any, Final
 
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.cluster.events import ClusterEvent
-from ktui._adapters.cluster.model import ClusterSnapshot
-from ktui._adapters.cluster.partitions import partitions
-from ktui._adapters.live.oneshot import open_cluster
-from ktui._adapters.sandbox.cluster import Sandbox
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.cluster.events import ClusterEvent
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.cluster.partitions import partitions
+from ktui.adapters.live.oneshot import open_cluster
+from ktui.adapters.sandbox.cluster import Sandbox
 from tests.support.live import Live, is_fully_loaded, target
 
 AGREE_S: Final = 180.0

@@ -7,7 +7,7 @@ from contextlib import closing, suppress
 
 from confluent_kafka import Consumer, KafkaException, TopicPartition
 
-from ktui._adapters.sandbox.cluster import Sandbox
+from ktui.adapters.sandbox.cluster import Sandbox
 from tests.support.clients.independent import wait_until
 from tests.support.patience import SERVER_PATIENCE_S
 

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import subprocess
 
-from ktui._adapters.sandbox.artifacts.downloads import class_path
-from ktui._adapters.sandbox.artifacts.java import find_java
-from ktui._adapters.sandbox.launch import Runtime, java_command, server_environment
-from ktui._adapters.sandbox.locked_jars import release_name
-from ktui._adapters.sandbox.spec import SandboxMode
+from ktui.adapters.sandbox.artifacts.downloads import class_path
+from ktui.adapters.sandbox.artifacts.java import find_java
+from ktui.adapters.sandbox.launch import Runtime, java_command, server_environment
+from ktui.adapters.sandbox.locked_jars import release_name
+from ktui.adapters.sandbox.spec import SandboxMode
 
 WITH_TOOL = "3.6.2"
 """The release to run the tool from. Later releases have it in a jar that the sandbox does not download."""

@@ -13,7 +13,7 @@ from typing import Final
 
 from confluent_kafka import Consumer, Producer, TopicPartition
 
-from ktui._adapters.sandbox.cluster import Sandbox
+from ktui.adapters.sandbox.cluster import Sandbox
 from tests.support.clients.independent import Librdkafka
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.commands import run_command

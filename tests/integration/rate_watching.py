@@ -5,8 +5,8 @@ from __future__ import annotations
 import time
 from collections.abc import Iterator, Sequence
 
-from ktui._adapters.rates.snapshot import RatesSnapshot
-from ktui._adapters.sandbox.cluster import Sandbox
+from ktui.adapters.rates.snapshot import RatesSnapshot
+from ktui.adapters.sandbox.cluster import Sandbox
 from tests.support.clients.independent import wait_until
 from tests.support.live import Live, target
 

@@ -15,11 +15,11 @@ from typing import Any, Final
 from confluent_kafka import Consumer, Producer, TopicPartition
 from confluent_kafka.admin import AdminClient, ConfigResource, ResourceType  # type: ignore[attr-defined]
 
-from ktui._adapters.changes.executor import ChangeExecutor, ChangePaths
-from ktui._adapters.changes.kafka_admin import BrokerAdmin
-from ktui._adapters.changes.waiting import WaitPolicy
-from ktui._adapters.live.oneshot import open_cluster
-from ktui._adapters.sandbox.cluster import Sandbox
+from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
+from ktui.adapters.changes.waiting import WaitPolicy
+from ktui.adapters.live.oneshot import open_cluster
+from ktui.adapters.sandbox.cluster import Sandbox
 from tests.support.clients.independent import Librdkafka, retry_transient, wait_until
 from tests.support.live import target
 from tests.support.patience import SERVER_PATIENCE_S

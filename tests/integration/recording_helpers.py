@@ -7,12 +7,12 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Any, Final
 
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.cluster.model import ClusterSnapshot
-from ktui._adapters.cluster.partitions import partitions
-from ktui._adapters.recordings.frames import FRAME_HEADER_BYTES, FrameKind, parse_frame_header, read_payload
-from ktui._adapters.recordings.recording import Recording
-from ktui._adapters.sandbox.cluster import Sandbox
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.cluster.partitions import partitions
+from ktui.adapters.recordings.frames import FRAME_HEADER_BYTES, FrameKind, parse_frame_header, read_payload
+from ktui.adapters.recordings.recording import Recording
+from ktui.adapters.sandbox.cluster import Sandbox
 from tests.support.live import target
 
 PLANTED: Final = "planted-7f3a"

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from ktui._adapters.sandbox.cluster import Sandbox
+from ktui.adapters.sandbox.cluster import Sandbox
 from tests.support.tails import CODECS, Sent, TrackingProducer
 
 

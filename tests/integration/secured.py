@@ -11,14 +11,14 @@ from functools import cached_property
 from pathlib import Path
 from typing import Final
 
-from ktui._adapters.authentication.client_properties import read_security
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.common.addresses import parse_addresses
-from ktui._adapters.sandbox.cluster import Sandbox
-from ktui._adapters.sandbox.listeners import DIRECTORY
-from ktui._adapters.sandbox.security.secured_files import listener_addresses, read_passwords
-from ktui._adapters.sandbox.spec import SandboxMode, SandboxSecurity, SandboxSpec
-from ktui._adapters.sandbox.state import SandboxState, load_state
+from ktui.adapters.authentication.client_properties import read_security
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.addresses import parse_addresses
+from ktui.adapters.sandbox.cluster import Sandbox
+from ktui.adapters.sandbox.listeners import DIRECTORY
+from ktui.adapters.sandbox.security.secured_files import listener_addresses, read_passwords
+from ktui.adapters.sandbox.spec import SandboxMode, SandboxSecurity, SandboxSpec
+from ktui.adapters.sandbox.state import SandboxState, load_state
 from tests.integration.real import ROOT
 from tests.support.clients.independent import Librdkafka
 from tests.support.clusters.factory import new_sandbox

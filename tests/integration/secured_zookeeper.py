@@ -13,18 +13,18 @@ import pytest
 from kazoo.client import KazooClient
 from kazoo.security import make_acl, make_digest_acl
 
-from ktui._adapters.sandbox.artifacts.downloads import class_path
-from ktui._adapters.sandbox.artifacts.java import find_java
-from ktui._adapters.sandbox.launch import Runtime, _logging_flags, java_command, server_environment
-from ktui._adapters.sandbox.locked_jars import RELEASES
-from ktui._adapters.sandbox.nodes.ports import claim_ports
-from ktui._adapters.sandbox.nodes.readiness import is_zookeeper_ready
-from ktui._adapters.sandbox.properties import properties_text
-from ktui._adapters.sandbox.spec import HOST, SandboxMode
-from ktui._adapters.zookeeper.connection.ensemble import parse_ensemble
-from ktui._adapters.zookeeper.source import ZooKeeperSource
-from ktui._compat.retired.zookeeper import parse_zk_config
+from ktui.adapters.sandbox.artifacts.downloads import class_path
+from ktui.adapters.sandbox.artifacts.java import find_java
+from ktui.adapters.sandbox.launch import Runtime, _logging_flags, java_command, server_environment
+from ktui.adapters.sandbox.locked_jars import RELEASES
+from ktui.adapters.sandbox.nodes.ports import claim_ports
+from ktui.adapters.sandbox.nodes.readiness import is_zookeeper_ready
+from ktui.adapters.sandbox.properties import properties_text
+from ktui.adapters.sandbox.spec import HOST, SandboxMode
+from ktui.adapters.zookeeper.connection.ensemble import parse_ensemble
+from ktui.adapters.zookeeper.source import ZooKeeperSource
 from tests.support.clients.raw_zookeeper import RawZooKeeper, state
+from tests.support.leftovers.zookeeper import parse_zk_config
 from tests.support.observed_source import ObservedSource
 
 CERTIFICATES: Final = Path(__file__).parents[1] / "support" / "certificates"

@@ -12,15 +12,15 @@ from pathlib import Path
 
 import pytest
 
-from ktui._adapters.authentication.client_properties import parse_security
-from ktui._adapters.client.connections.lane import Lane
-from ktui._adapters.client.connections.pool import BrokerPool
-from ktui._adapters.client.requests.metadata.request import fetch_metadata
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.errors import AdapterError, ConnectError
-from ktui._adapters.sandbox.launch import Runtime, java_command, server_command, server_environment
-from ktui._adapters.sandbox.spec import HOST, Role
-from ktui._adapters.sandbox.state import Node as SandboxNode
+from ktui.adapters.authentication.client_properties import parse_security
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.requests.metadata.request import fetch_metadata
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import AdapterError, ConnectError
+from ktui.adapters.sandbox.launch import Runtime, java_command, server_command, server_environment
+from ktui.adapters.sandbox.spec import HOST, Role
+from ktui.adapters.sandbox.state import Node as SandboxNode
 
 CERTIFICATES = Path(__file__).parents[1] / "support" / "certificates"
 PLAIN = "org.apache.kafka.common.security.plain.PlainLoginModule required"

@@ -10,13 +10,13 @@ from typing import Final
 
 from confluent_kafka import KafkaException
 
-from ktui._adapters.sandbox.artifacts.downloads import class_path
-from ktui._adapters.sandbox.artifacts.java import find_java
-from ktui._adapters.sandbox.launch import Runtime
-from ktui._adapters.sandbox.locked_jars import RELEASES
-from ktui._adapters.sandbox.nodes.ports import claim_ports
-from ktui._adapters.sandbox.properties import properties_text
-from ktui._adapters.sandbox.spec import HOST, SandboxMode
+from ktui.adapters.sandbox.artifacts.downloads import class_path
+from ktui.adapters.sandbox.artifacts.java import find_java
+from ktui.adapters.sandbox.launch import Runtime
+from ktui.adapters.sandbox.locked_jars import RELEASES
+from ktui.adapters.sandbox.nodes.ports import claim_ports
+from ktui.adapters.sandbox.properties import properties_text
+from ktui.adapters.sandbox.spec import HOST, SandboxMode
 from tests.integration.security_node import PLAIN, format_with_users, running
 from tests.support.clients.independent import Librdkafka, wait_until
 from tests.support.network.remote_network import RemoteNetwork

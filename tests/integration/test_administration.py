@@ -10,20 +10,20 @@ from pathlib import Path
 import pytest
 from confluent_kafka.admin import ResourceType  # type: ignore[attr-defined]
 
-from ktui._adapters.changes.change import Change
-from ktui._adapters.changes.executor import ChangeExecutor
-from ktui._adapters.changes.guard import GuardName
-from ktui._adapters.changes.operations.add_partitions import AddPartitions
-from ktui._adapters.changes.operations.alter_config import AlterConfig
-from ktui._adapters.changes.operations.delete_records import DeleteRecords
-from ktui._adapters.changes.operations.delete_topics import DeleteTopics
-from ktui._adapters.changes.operations.elect_leaders import ElectLeaders
-from ktui._adapters.changes.operations.reassign import Reassign
-from ktui._adapters.changes.topic_spec import CreateTopic, DeleteTopic
-from ktui._adapters.changes.topics.configs import ConfigOwner
-from ktui._adapters.changes.topics.definition import load_definition
-from ktui._adapters.common.errors import GuardError, RequestError
-from ktui._adapters.sandbox.cluster import Sandbox
+from ktui.adapters.changes.change import Change
+from ktui.adapters.changes.executor import ChangeExecutor
+from ktui.adapters.changes.guard import GuardName
+from ktui.adapters.changes.operations.add_partitions import AddPartitions
+from ktui.adapters.changes.operations.alter_config import AlterConfig
+from ktui.adapters.changes.operations.delete_records import DeleteRecords
+from ktui.adapters.changes.operations.delete_topics import DeleteTopics
+from ktui.adapters.changes.operations.elect_leaders import ElectLeaders
+from ktui.adapters.changes.operations.reassign import Reassign
+from ktui.adapters.changes.topic_spec import CreateTopic, DeleteTopic
+from ktui.adapters.changes.topics.configs import ConfigOwner
+from ktui.adapters.changes.topics.definition import load_definition
+from ktui.adapters.common.errors import GuardError, RequestError
+from ktui.adapters.sandbox.cluster import Sandbox
 from tests.integration.broker_configs import ON_BROKER
 from tests.integration.real import NO_LIMIT, WITHIN_S, Real
 from tests.support.clients.independent import wait_until

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from ktui._adapters.sandbox.cluster import Sandbox
+from ktui.adapters.sandbox.cluster import Sandbox
 from tests.integration.consumer_group import Group
 from tests.integration.keyboard_steps import PATIENCE_S, confirm_plan, go, has, submit_form
 from tests.integration.real import WITHIN_S, Real

@@ -23,15 +23,15 @@ from confluent_kafka.admin import (  # type: ignore[attr-defined]
 from kio.index import load_request_schema, load_response_schema
 from kio.serial import entity_reader, entity_writer
 
-from ktui._adapters.authentication.security import PLAINTEXT
-from ktui._adapters.changes.operations.alter_config import AlterConfig, ConfigOwner
-from ktui._adapters.changes.operations.delete_topic import DeleteTopic
-from ktui._adapters.client.connections.lane import Lane
-from ktui._adapters.client.connections.pool import BrokerPool
-from ktui._adapters.common.addresses import parse_addresses
-from ktui._adapters.common.errors import RequestError
-from ktui._adapters.live.oneshot import open_cluster
-from ktui._adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSpec
+from ktui.adapters.authentication.security import PLAINTEXT
+from ktui.adapters.changes.operations.alter_config import AlterConfig, ConfigOwner
+from ktui.adapters.changes.operations.delete_topic import DeleteTopic
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.common.addresses import parse_addresses
+from ktui.adapters.common.errors import RequestError
+from ktui.adapters.live.oneshot import open_cluster
+from ktui.adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSpec
 from tests.adapters.client.connections.scripted_link import build_entity
 from tests.integration.authorizers import AUTHORIZERS, KINDS
 from tests.integration.real import WITHIN_S, Real

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from ktui._adapters.sandbox.cluster import Sandbox
+from ktui.adapters.sandbox.cluster import Sandbox
 from tests.integration.cluster_list import fail_and_recover, three_clusters
 from tests.integration.cluster_profiles import configured
 from tests.support.network.non_kafka_servers import closed_port

@@ -10,9 +10,9 @@ from uuid import uuid4
 import pytest
 from confluent_kafka import Consumer, KafkaError, KafkaException, Message, Producer
 
-from ktui._adapters.sandbox.listeners import GUEST
-from ktui._adapters.sandbox.security.secured_files import read_passwords
-from ktui._adapters.sandbox.spec import SandboxMode
+from ktui.adapters.sandbox.listeners import GUEST
+from ktui.adapters.sandbox.security.secured_files import read_passwords
+from ktui.adapters.sandbox.spec import SandboxMode
 from tests.integration.acl_grants import PRINCIPAL
 from tests.integration.secured import PLAINTEXT, Secured
 from tests.support.clients.independent import wait_until

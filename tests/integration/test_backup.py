@@ -15,15 +15,15 @@ from pathlib import Path
 
 import pytest
 
-from ktui._adapters.backups.batch_limits import find_oversized
-from ktui._adapters.backups.verification import verify_backup
-from ktui._adapters.changes.operations.delete_topics import DeleteTopics
-from ktui._adapters.changes.plan import OutcomeState
-from ktui._adapters.changes.restores.request import RestoreTopic
-from ktui._adapters.changes.topic_spec import DeleteTopic
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.common.errors import GuardError
-from ktui._adapters.sandbox.spec import SandboxMode, SandboxSpec
+from ktui.adapters.backups.batch_limits import find_oversized
+from ktui.adapters.backups.verification import verify_backup
+from ktui.adapters.changes.operations.delete_topics import DeleteTopics
+from ktui.adapters.changes.plan import OutcomeState
+from ktui.adapters.changes.restores.request import RestoreTopic
+from ktui.adapters.changes.topic_spec import DeleteTopic
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.common.errors import GuardError
+from ktui.adapters.sandbox.spec import SandboxMode, SandboxSpec
 from tests.integration.backups import (
     DAY_MS,
     apply_with_fault,

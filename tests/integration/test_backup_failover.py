@@ -7,8 +7,8 @@ from pathlib import Path
 
 import pytest
 
-from ktui._adapters.changes.restores.request import RestoreTopic
-from ktui._adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSpec
+from ktui.adapters.changes.restores.request import RestoreTopic
+from ktui.adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSpec
 from tests.integration.backups import (
     apply_with_fault,
     backup_in_progress,

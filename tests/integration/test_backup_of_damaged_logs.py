@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from ktui._adapters.sandbox.spec import SandboxMode
+from ktui.adapters.sandbox.spec import SandboxMode
 from tests.integration.backups import contents, create, producer
 from tests.integration.real import Real
 from tests.integration.single_node import SingleNode, single_node

@@ -14,14 +14,14 @@ from typing import Any
 
 import pytest
 
-from ktui._adapters.changes.operation import ApplyContext
-from ktui._adapters.changes.reassignments.batched.journal import BatchSettings, MoveJournal
-from ktui._adapters.changes.reassignments.batched.runner import run_moves
-from ktui._adapters.changes.waiting import WaitPolicy
-from ktui._adapters.placement.model import Move
-from ktui._adapters.sandbox import storage
-from ktui._adapters.sandbox.properties import server_properties
-from ktui._adapters.sandbox.spec import FaultAction, SandboxMode
+from ktui.adapters.changes.operation import ApplyContext
+from ktui.adapters.changes.reassignments.batched.journal import BatchSettings, MoveJournal
+from ktui.adapters.changes.reassignments.batched.runner import run_moves
+from ktui.adapters.changes.waiting import WaitPolicy
+from ktui.adapters.placement.model import Move
+from ktui.adapters.sandbox import storage
+from ktui.adapters.sandbox.properties import server_properties
+from ktui.adapters.sandbox.spec import FaultAction, SandboxMode
 from tests.benchmarks.peers.tools import kafka_tools
 from tests.integration.balance_runs import (
     MB,

@@ -13,8 +13,8 @@ from pathlib import Path
 
 import pytest
 
-from ktui._adapters.changes.reassignments.throttle import RATE_CONFIGS, REPLICA_CONFIGS
-from ktui._adapters.sandbox.spec import FaultAction, SandboxMode
+from ktui.adapters.changes.reassignments.throttle import RATE_CONFIGS, REPLICA_CONFIGS
+from ktui.adapters.sandbox.spec import FaultAction, SandboxMode
 from tests.integration.balance_runs import (
     MB,
     RUN_S,

@@ -13,9 +13,9 @@ from typing import Any, Final
 
 import pytest
 
-from ktui._adapters.sandbox import storage
-from ktui._adapters.sandbox.properties import server_properties
-from ktui._adapters.sandbox.spec import SandboxMode
+from ktui.adapters.sandbox import storage
+from ktui.adapters.sandbox.properties import server_properties
+from ktui.adapters.sandbox.spec import SandboxMode
 from tests.integration.balance_runs import MB, RUN_S, own_cluster, running
 from tests.support.clients.ledger import Ledger
 

@@ -15,11 +15,11 @@ from pathlib import Path
 import pytest
 from confluent_kafka import Producer
 
-from ktui._adapters.cluster.model import BrokerState
-from ktui._adapters.live.state_publisher import ClusterState
-from ktui._adapters.sandbox.spec import HOST, FaultAction, NodeState, SandboxMode
-from ktui._tui.problems.outage import summarize_outage
-from ktui._tui.text.times import TimeFormatter
+from ktui.adapters.cluster.model import BrokerState
+from ktui.adapters.live.state_publisher import ClusterState
+from ktui.adapters.sandbox.spec import HOST, FaultAction, NodeState, SandboxMode
+from ktui.tui.problems.outage import summarize_outage
+from ktui.tui.text.times import TimeFormatter
 from tests.support.clients.independent import wait_until
 from tests.support.clusters.proxied import BROKERS, ROUTES, TOPIC, ProxiedCluster, proxied_cluster
 from tests.support.live import Live

@@ -12,8 +12,8 @@ from pathlib import Path
 
 import pytest
 
-from ktui._adapters.problems.model import SuggestedAction
-from ktui._adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSpec
+from ktui.adapters.problems.model import SuggestedAction
+from ktui.adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSpec
 from tests.integration.conftest import SharedSandboxes
 from tests.integration.upgrading import running
 from tests.support.clients.independent import wait_until

@@ -12,8 +12,8 @@ from uuid import uuid4
 
 import pytest
 
-from ktui._adapters.problems.model import Severity
-from ktui._adapters.sandbox.cluster import Sandbox
+from ktui.adapters.problems.model import Severity
+from ktui.adapters.sandbox.cluster import Sandbox
 from tests.integration.watching import row
 from tests.support.clients.independent import Librdkafka
 from tests.support.clients.readers import KINDS, MemberBehaviour

@@ -10,9 +10,9 @@ from typing import Final
 
 import pytest
 
-from ktui._adapters.sandbox.listeners import ADMIN
-from ktui._adapters.sandbox.security.authority import CertificateAuthority, CertificateSpec
-from ktui._adapters.sandbox.spec import HOST, FaultAction, SandboxMode
+from ktui.adapters.sandbox.listeners import ADMIN
+from ktui.adapters.sandbox.security.authority import CertificateAuthority, CertificateSpec
+from ktui.adapters.sandbox.spec import HOST, FaultAction, SandboxMode
 from tests.integration.rotation import wait_for_output, wait_until_blind, wait_until_up, watch_profiles
 from tests.integration.secured import Secured
 from tests.support.clusters.factory import discard

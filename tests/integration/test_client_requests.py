@@ -11,43 +11,43 @@ from uuid import uuid4
 import pytest
 from confluent_kafka import Producer
 
-from ktui._adapters.client.connections.lane import Lane
-from ktui._adapters.client.connections.link import Link
-from ktui._adapters.client.connections.pool import BrokerPool
-from ktui._adapters.client.protocol.acl_operation import AclOperation
-from ktui._adapters.client.requests.api_versions import METADATA_VERSION, api_versions, detect_mode
-from ktui._adapters.client.requests.broker_configs import describe_broker_configs
-from ktui._adapters.client.requests.config_values import ConfigSource, ConfigType
-from ktui._adapters.client.requests.create_topics import NewTopic, create_topics
-from ktui._adapters.client.requests.delete_topics import TopicToDelete, delete_topics
-from ktui._adapters.client.requests.describe_cluster import describe_cluster
-from ktui._adapters.client.requests.describe_quorum import NotQuorumLeaderError, describe_quorum
-from ktui._adapters.client.requests.list_offsets import list_offsets
-from ktui._adapters.client.requests.log_dirs import describe_log_dirs
-from ktui._adapters.client.requests.metadata.decoder import (
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.client.requests.api_versions import METADATA_VERSION, api_versions, detect_mode
+from ktui.adapters.client.requests.broker_configs import describe_broker_configs
+from ktui.adapters.client.requests.config_values import ConfigSource, ConfigType
+from ktui.adapters.client.requests.create_topics import NewTopic, create_topics
+from ktui.adapters.client.requests.delete_topics import TopicToDelete, delete_topics
+from ktui.adapters.client.requests.describe_cluster import describe_cluster
+from ktui.adapters.client.requests.describe_quorum import NotQuorumLeaderError, describe_quorum
+from ktui.adapters.client.requests.list_offsets import list_offsets
+from ktui.adapters.client.requests.log_dirs import describe_log_dirs
+from ktui.adapters.client.requests.metadata.decoder import (
     MetadataDecoder,
     NamedMetadata,
     WholeMetadata,
     run_steps,
 )
-from ktui._adapters.client.requests.metadata.layout import HIGHEST, LOWEST, metadata_layout
-from ktui._adapters.client.requests.metadata.request import (
+from ktui.adapters.client.requests.metadata.layout import HIGHEST, LOWEST, metadata_layout
+from ktui.adapters.client.requests.metadata.request import (
     API_KEY,
     RawMetadata,
     encode_metadata,
     fetch_metadata,
 )
-from ktui._adapters.client.requests.reassignments import list_reassignments
-from ktui._adapters.client.requests.topic_configs import describe_topic_configs, describe_topic_configs_all
-from ktui._adapters.client.requests.topic_partitions import describe_topic_partitions
-from ktui._adapters.client.types import OffsetSpec
-from ktui._adapters.cluster.events import TopicState
-from ktui._adapters.cluster.model import Mode
-from ktui._adapters.cluster.partitions import partitions
-from ktui._adapters.common.addresses import Address, parse_addresses
-from ktui._adapters.common.errors import NotSupportedError, RequestError
-from ktui._adapters.polling.releases import infer_release, metadata_version_text
-from ktui._adapters.sandbox.cluster import Sandbox
+from ktui.adapters.client.requests.reassignments import list_reassignments
+from ktui.adapters.client.requests.topic_configs import describe_topic_configs, describe_topic_configs_all
+from ktui.adapters.client.requests.topic_partitions import describe_topic_partitions
+from ktui.adapters.client.types import OffsetSpec
+from ktui.adapters.cluster.events import TopicState
+from ktui.adapters.cluster.model import Mode
+from ktui.adapters.cluster.partitions import partitions
+from ktui.adapters.common.addresses import Address, parse_addresses
+from ktui.adapters.common.errors import NotSupportedError, RequestError
+from ktui.adapters.polling.releases import infer_release, metadata_version_text
+from ktui.adapters.sandbox.cluster import Sandbox
 from tests.support.clients.independent import (
     Librdkafka,
     ObservedCluster,

@@ -13,11 +13,11 @@ from typing import Final
 import pytest
 from confluent_kafka import Producer
 
-from ktui._adapters.cluster.disks import reassignment_progress
-from ktui._adapters.polling import mode_and_log_dirs, throttles
-from ktui._adapters.problems.model import ProblemKind, SuggestedAction
-from ktui._adapters.sandbox.cluster import Sandbox
-from ktui._adapters.sandbox.spec import FaultAction
+from ktui.adapters.cluster.disks import reassignment_progress
+from ktui.adapters.polling import mode_and_log_dirs, throttles
+from ktui.adapters.problems.model import ProblemKind, SuggestedAction
+from ktui.adapters.sandbox.cluster import Sandbox
+from ktui.adapters.sandbox.spec import FaultAction
 from tests.integration.watching import Watcher, watching, watching_brokers
 from tests.support.clients.independent import PlainZooKeeper, wait_until
 from tests.support.figures import Report

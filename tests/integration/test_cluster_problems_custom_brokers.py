@@ -10,13 +10,13 @@ from typing import Final
 
 import pytest
 
-from ktui._adapters.polling import mode_and_log_dirs
-from ktui._adapters.problems.model import SuggestedAction
-from ktui._adapters.sandbox.cluster import Sandbox
-from ktui._adapters.sandbox.layout import new_id
-from ktui._adapters.sandbox.security.authority import CertificateAuthority, CertificateSpec
-from ktui._adapters.sandbox.spec import HOST, FaultAction, SandboxMode, SandboxSpec
-from ktui._tui.views.problems.details import offers_unclean_election
+from ktui.adapters.polling import mode_and_log_dirs
+from ktui.adapters.problems.model import SuggestedAction
+from ktui.adapters.sandbox.cluster import Sandbox
+from ktui.adapters.sandbox.layout import new_id
+from ktui.adapters.sandbox.security.authority import CertificateAuthority, CertificateSpec
+from ktui.adapters.sandbox.spec import HOST, FaultAction, SandboxMode, SandboxSpec
+from ktui.tui.views.problems.details import offers_unclean_election
 from tests.integration.custom_broker import cut_off, run_custom_broker
 from tests.integration.secured import Secured
 from tests.integration.watching import Watcher, row, watching, watching_brokers

@@ -12,10 +12,10 @@ from typing import Final
 import psutil
 import pytest
 
-from ktui._adapters.sandbox.cluster import Sandbox
-from ktui._adapters.sandbox.spec import Role, SandboxMode
-from ktui._tui.problems.verdict import health_verdict
-from ktui._widgets.text.cells import Tone
+from ktui.adapters.sandbox.cluster import Sandbox
+from ktui.adapters.sandbox.spec import Role, SandboxMode
+from ktui.tui.problems.verdict import health_verdict
+from ktui.widgets.text.cells import Tone
 from tests.integration.watching import Watcher, watching_brokers
 from tests.support.figures import Report
 from tests.support.network import remote_network

@@ -13,15 +13,15 @@ from typing import Any, Final
 import pytest
 from confluent_kafka import Producer
 
-from ktui._adapters.client.connections.lane import Lane
-from ktui._adapters.client.requests.unregister_broker import unregister_broker
-from ktui._adapters.cluster.model import BrokerState
-from ktui._adapters.cluster.problems.flapping import _MIN_UP_S
-from ktui._adapters.cluster.problems.node_states import count_brokers_up
-from ktui._adapters.live.oneshot import open_cluster
-from ktui._adapters.problems.model import SuggestedAction
-from ktui._adapters.sandbox.cluster import Sandbox
-from ktui._adapters.sandbox.spec import HOST, FaultAction, SandboxMode, SandboxSpec
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.requests.unregister_broker import unregister_broker
+from ktui.adapters.cluster.model import BrokerState
+from ktui.adapters.cluster.problems.flapping import _MIN_UP_S
+from ktui.adapters.cluster.problems.node_states import count_brokers_up
+from ktui.adapters.live.oneshot import open_cluster
+from ktui.adapters.problems.model import SuggestedAction
+from ktui.adapters.sandbox.cluster import Sandbox
+from ktui.adapters.sandbox.spec import HOST, FaultAction, SandboxMode, SandboxSpec
 from tests.integration.custom_broker import run_custom_broker
 from tests.integration.watching import Watcher, watching_brokers
 from tests.support.clients.independent import becomes_true, quorum_leader, wait_until

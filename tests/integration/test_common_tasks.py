@@ -23,7 +23,7 @@ from confluent_kafka.admin import (
     ResourceType,
 )
 
-from ktui._adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSecurity, SandboxSpec
+from ktui.adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSecurity, SandboxSpec
 from tests.integration.real import Real
 from tests.support.clients.independent import wait_until
 from tests.support.clusters.factory import running_sandbox

@@ -17,9 +17,9 @@ import click
 import pytest
 from confluent_kafka import Producer
 
-from ktui._adapters.sandbox.connect.sample_connectors import FAILING_SINK
-from ktui._adapters.sandbox.spec import FaultAction, SandboxMode
-from ktui._tui.cli.root import command_line
+from ktui.adapters.sandbox.connect.sample_connectors import FAILING_SINK
+from ktui.adapters.sandbox.spec import FaultAction, SandboxMode
+from ktui.tui.cli.root import command_line
 from tests.adapters.records.decoding.stub_registry import StubRegistry
 from tests.integration.cluster_profiles import configured
 from tests.support.clients.independent import Librdkafka, wait_until

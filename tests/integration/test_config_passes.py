@@ -7,15 +7,15 @@ from uuid import uuid4
 
 import pytest
 
-from ktui._adapters.client.connections.blocking.policy import Reach
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.common.addresses import parse_addresses
-from ktui._adapters.common.errors import FailureKind
-from ktui._adapters.live.feed import Feed
-from ktui._adapters.live.oneshot import open_cluster
-from ktui._adapters.polling.scope import WHOLE_CLUSTER
-from ktui._adapters.zookeeper.configs import access
-from ktui._adapters.zookeeper.configs.route import Cause, DialFailure
+from ktui.adapters.client.connections.blocking.policy import Reach
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.addresses import parse_addresses
+from ktui.adapters.common.errors import FailureKind
+from ktui.adapters.live.feed import Feed
+from ktui.adapters.live.oneshot import open_cluster
+from ktui.adapters.polling.scope import WHOLE_CLUSTER
+from ktui.adapters.zookeeper.configs import access
+from ktui.adapters.zookeeper.configs.route import Cause, DialFailure
 from tests.integration.real import Real
 from tests.support.clients.independent import Librdkafka, wait_until
 from tests.support.patience import SERVER_PATIENCE_S
@@ -68,7 +68,7 @@ def test_console_reads_configs_only_on_request(cluster, found, monkeypatch, tmp_
 def test_console_with_a_discovered_ensemble_follows_a_change_to_a_topic_that_is_not_visible(
     cluster, tmp_path, request, monkeypatch
 ):
-    monkeypatch.setattr("ktui._adapters.polling.settings.PRIORITY_REFRESH_INTERVAL_S", 3600)
+    monkeypatch.setattr("ktui.adapters.polling.settings.PRIORITY_REFRESH_INTERVAL_S", 3600)
     real, name = Real.of(cluster, tmp_path), f"changed-{uuid4().hex[:6]}"
     real.client.create(name)
     request.addfinalizer(lambda: real.client.delete(name))

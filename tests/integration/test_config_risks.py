@@ -9,11 +9,11 @@ from typing import Final
 
 import pytest
 
-from ktui._adapters.changes.topics.config_risks import config_warnings
-from ktui._adapters.sandbox.artifacts.downloads import class_path
-from ktui._adapters.sandbox.artifacts.java import find_java
-from ktui._adapters.sandbox.locked_jars import RELEASES
-from ktui._adapters.sandbox.spec import SandboxMode
+from ktui.adapters.changes.topics.config_risks import config_warnings
+from ktui.adapters.sandbox.artifacts.downloads import class_path
+from ktui.adapters.sandbox.artifacts.java import find_java
+from ktui.adapters.sandbox.locked_jars import RELEASES
+from ktui.adapters.sandbox.spec import SandboxMode
 from tests.integration.real import ROOT
 
 pytestmark = [

@@ -8,12 +8,12 @@ from pathlib import Path
 import pytest
 from textual.pilot import Pilot
 
-from ktui._adapters.authentication.security import SecurityProtocol
-from ktui._adapters.sandbox.security.secured_files import read_passwords
-from ktui._tui.cli.choose_cluster import picker_entries
-from ktui._tui.connect.app import ConnectApp
-from ktui._tui.connect.choices import Choice, UseTarget
-from ktui._tui.profiles.config import read_config
+from ktui.adapters.authentication.security import SecurityProtocol
+from ktui.adapters.sandbox.security.secured_files import read_passwords
+from ktui.tui.cli.choose_cluster import picker_entries
+from ktui.tui.connect.app import ConnectApp
+from ktui.tui.connect.choices import Choice, UseTarget
+from ktui.tui.profiles.config import read_config
 from tests.integration.secured import PLAINTEXT, Secured
 from tests.support.patience import SERVER_PATIENCE_S
 

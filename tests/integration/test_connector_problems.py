@@ -10,11 +10,11 @@ from typing import Any, Final
 
 import pytest
 
-from ktui._adapters.common.web_address import parse_web_addresses
-from ktui._adapters.connectors import problems
-from ktui._adapters.problems.model import Problem, SuggestedAction
-from ktui._adapters.sandbox.connect.sample_connectors import FAILING_SINK
-from ktui._adapters.sandbox.spec import FaultAction
+from ktui.adapters.common.web_address import parse_web_addresses
+from ktui.adapters.connectors import problems
+from ktui.adapters.problems.model import Problem, SuggestedAction
+from ktui.adapters.sandbox.connect.sample_connectors import FAILING_SINK
+from ktui.adapters.sandbox.spec import FaultAction
 from tests.integration.connect_worker import WithConnect
 from tests.integration.connector_settings import TEXT
 from tests.support.clusters.factory import new_sandbox

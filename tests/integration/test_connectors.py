@@ -10,8 +10,8 @@ from typing import Final
 
 import pytest
 
-from ktui._adapters.sandbox.connect.sample_connectors import FAILING_SINK, SINK, SOURCE, TOPIC
-from ktui._adapters.sandbox.spec import FaultAction
+from ktui.adapters.sandbox.connect.sample_connectors import FAILING_SINK, SINK, SOURCE, TOPIC
+from ktui.adapters.sandbox.spec import FaultAction
 from tests.integration.connect_worker import WithConnect
 from tests.support.clusters.factory import new_sandbox
 from tests.support.programs.terminal import Terminal, ktui

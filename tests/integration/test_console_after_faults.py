@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from ktui._adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSpec
+from ktui.adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSpec
 from tests.support.clients.independent import Librdkafka, wait_until
 from tests.support.clusters.big_cluster import FIRST_SIMULATED_ID, BigCluster
 from tests.support.clusters.factory import running_sandbox

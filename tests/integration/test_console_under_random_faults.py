@@ -20,8 +20,8 @@ from typing import Final
 
 import pytest
 
-from ktui._adapters.rates.smoothing import WINDOW_S
-from ktui._adapters.sandbox.spec import FaultAction, NodeStatus
+from ktui.adapters.rates.smoothing import WINDOW_S
+from ktui.adapters.sandbox.spec import FaultAction, NodeStatus
 from tests.integration.fault_topologies import SEED, TOPOLOGIES
 from tests.integration.real import NO_LIMIT, Real
 from tests.support.clients import independent

@@ -9,8 +9,8 @@ from uuid import uuid4
 
 import pytest
 
-from ktui._adapters.sandbox.cluster import Sandbox
-from ktui._adapters.sandbox.spec import FaultAction
+from ktui.adapters.sandbox.cluster import Sandbox
+from ktui.adapters.sandbox.spec import FaultAction
 from tests.integration.real import WITHIN_S, Real
 from tests.support.clients.independent import Librdkafka, PlainZooKeeper, quorum_leader, wait_until
 

@@ -15,8 +15,8 @@ from uuid import uuid4
 import pytest
 from confluent_kafka import Producer
 
-from ktui._adapters.sandbox.cluster import Sandbox
-from ktui._adapters.sandbox.spec import SandboxMode
+from ktui.adapters.sandbox.cluster import Sandbox
+from ktui.adapters.sandbox.spec import SandboxMode
 from tests.support.clients.independent import Librdkafka, becomes_true
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.production.catalogue import CLICKS, ORDERS, TELEMETRY
@@ -133,7 +133,7 @@ def test_new_console_shows_whose_traffic_changed_before_it_opened(production: Sa
     catch_up()
     # The brokers share their cores with other tests, which would use up the budget. `test_history.py` checks that.
     program = (
-        "from ktui._adapters.rates.past import pacing; from ktui._tui.cli import main;"
+        "from ktui.adapters.rates.past import pacing; from ktui.tui.cli import main;"
         f"pacing._AUTOMATIC_BUDGET_S = pacing._SLOW_FROM_S = {SERVER_PATIENCE_S}; main()"
     )
     command = [sys.executable, "-c", program, *connection_options(production), "--screen", "topics"]

@@ -14,13 +14,13 @@ from typing import Any, Final
 import pytest
 from confluent_kafka import Consumer, KafkaError, Producer, TopicPartition
 
-from ktui._adapters.client.client import KafkaClient
-from ktui._adapters.client.reader import PartitionReader
-from ktui._adapters.groups.health import FAR_BEHIND_S
-from ktui._adapters.live.oneshot import open_cluster
-from ktui._adapters.polling.last_writes import fetch_last_writes
-from ktui._adapters.sandbox.locked_jars import LockedJar
-from ktui._adapters.sandbox.spec import SandboxMode, SandboxSpec
+from ktui.adapters.client.client import KafkaClient
+from ktui.adapters.client.reader import PartitionReader
+from ktui.adapters.groups.health import FAR_BEHIND_S
+from ktui.adapters.live.oneshot import open_cluster
+from ktui.adapters.polling.last_writes import fetch_last_writes
+from ktui.adapters.sandbox.locked_jars import LockedJar
+from ktui.adapters.sandbox.spec import SandboxMode, SandboxSpec
 from tests.integration.real import Real
 from tests.integration.review_helpers import DAY_S, HOUR_S, Json, Writer, findings
 from tests.support.clients.independent import wait_until

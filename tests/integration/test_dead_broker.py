@@ -8,10 +8,10 @@ from typing import Final
 
 import pytest
 
-from ktui._adapters.cluster.model import BrokerState
-from ktui._adapters.live.state_publisher import ClusterState
-from ktui._adapters.sandbox.cluster import Sandbox
-from ktui._adapters.sandbox.spec import FaultAction, SandboxMode
+from ktui.adapters.cluster.model import BrokerState
+from ktui.adapters.live.state_publisher import ClusterState
+from ktui.adapters.sandbox.cluster import Sandbox
+from ktui.adapters.sandbox.spec import FaultAction, SandboxMode
 from tests.support.clients.independent import Librdkafka, wait_until
 from tests.support.live import Live, target
 from tests.support.outages.incident import contradictions, is_shown_up

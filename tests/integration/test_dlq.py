@@ -18,7 +18,7 @@ from zlib import crc32
 import pytest
 from confluent_kafka import Consumer, TopicPartition
 
-from ktui._adapters.sandbox.cluster import Sandbox
+from ktui.adapters.sandbox.cluster import Sandbox
 from tests.integration.real import ROOT, Real
 from tests.support.clients.dead_letters import (
     Written,

@@ -16,9 +16,9 @@ from confluent_kafka.admin import (  # type: ignore[attr-defined]
     ResourceType,
 )
 
-from ktui._adapters.acls.model import ResourceKind
-from ktui._adapters.client.protocol.acl_operation import AclOperation
-from ktui._tui.actions.permissions import READ_TOPIC, RequiredPermission
+from ktui.adapters.acls.model import ResourceKind
+from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.tui.actions.permissions import READ_TOPIC, RequiredPermission
 from tests.integration.acl_grants import PRINCIPAL, GuestPermissions
 from tests.integration.connect_worker import WithConnect
 from tests.integration.group_protocol import id_of, port

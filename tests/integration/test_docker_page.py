@@ -8,13 +8,13 @@ from pathlib import Path
 
 import pytest
 
-from ktui._adapters.sandbox.artifacts.downloads import class_path
-from ktui._adapters.sandbox.artifacts.java import find_java
-from ktui._adapters.sandbox.launch import Runtime, java_command, server_environment
-from ktui._adapters.sandbox.locked_jars import RELEASES
-from ktui._adapters.sandbox.nodes.ports import claim_ports
-from ktui._adapters.sandbox.properties import properties_text
-from ktui._adapters.sandbox.spec import HOST, SandboxMode
+from ktui.adapters.sandbox.artifacts.downloads import class_path
+from ktui.adapters.sandbox.artifacts.java import find_java
+from ktui.adapters.sandbox.launch import Runtime, java_command, server_environment
+from ktui.adapters.sandbox.locked_jars import RELEASES
+from ktui.adapters.sandbox.nodes.ports import claim_ports
+from ktui.adapters.sandbox.properties import properties_text
+from ktui.adapters.sandbox.spec import HOST, SandboxMode
 from tests.integration.security_node import START_S, running
 from tests.support.clients.independent import wait_until
 from tests.support.code_blocks import blocks

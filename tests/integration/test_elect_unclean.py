@@ -12,13 +12,13 @@ from typing import Any
 import pytest
 from confluent_kafka import Consumer, KafkaException, TopicPartition
 
-from ktui._adapters.changes.operations.elect_unclean import ElectUnclean, forecast_documents
-from ktui._adapters.changes.plan import ChangeOutcome, ChangePlan
-from ktui._adapters.cluster.partitions import partition_at
-from ktui._adapters.common.errors import GuardError
-from ktui._adapters.live.connect import LiveCluster
-from ktui._adapters.sandbox.cluster import Sandbox
-from ktui._adapters.sandbox.spec import FaultAction
+from ktui.adapters.changes.operations.elect_unclean import ElectUnclean, forecast_documents
+from ktui.adapters.changes.plan import ChangeOutcome, ChangePlan
+from ktui.adapters.cluster.partitions import partition_at
+from ktui.adapters.common.errors import GuardError
+from ktui.adapters.live.connect import LiveCluster
+from ktui.adapters.sandbox.cluster import Sandbox
+from ktui.adapters.sandbox.spec import FaultAction
 from tests.integration.real import Real
 from tests.support.clients.independent import wait_until
 from tests.support.live import Live, is_fully_loaded, target

@@ -12,7 +12,7 @@ from typing import Any
 import pytest
 from confluent_kafka import Producer, TopicPartition
 
-from ktui._adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSpec
+from ktui.adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSpec
 from tests.integration.conftest import SharedSandboxes
 from tests.integration.real import Real
 from tests.integration.upgrading import running

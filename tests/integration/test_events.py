@@ -12,8 +12,8 @@ import pytest
 from confluent_kafka import KafkaError
 from confluent_kafka.admin import AdminClient, NewPartitions, NewTopic
 
-from ktui._adapters.sandbox.cluster import Sandbox
-from ktui._adapters.sandbox.spec import FaultAction
+from ktui.adapters.sandbox.cluster import Sandbox
+from ktui.adapters.sandbox.spec import FaultAction
 from tests.support.clients.independent import becomes_true, retry_on_controller, wait_until
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.line_reader import Document, LineReader

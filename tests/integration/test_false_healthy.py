@@ -8,12 +8,12 @@ from pathlib import Path
 
 import pytest
 
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.client.producer import Producer
-from ktui._adapters.common.addresses import parse_addresses
-from ktui._adapters.common.errors import RequestError
-from ktui._adapters.live.oneshot import open_cluster
-from ktui._adapters.sandbox.spec import HOST, SandboxMode
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.producer import Producer
+from ktui.adapters.common.addresses import parse_addresses
+from ktui.adapters.common.errors import RequestError
+from ktui.adapters.live.oneshot import open_cluster
+from ktui.adapters.sandbox.spec import HOST, SandboxMode
 from tests.integration.single_node import SingleNode, single_node
 from tests.support.clients.independent import Librdkafka
 from tests.support.patience import SERVER_PATIENCE_S

@@ -18,13 +18,13 @@ from typing import Final
 
 import pytest
 
-from ktui._adapters.client.connections.blocking.policy import OVERRIDE, Role
-from ktui._adapters.sandbox import properties, storage
-from ktui._adapters.sandbox.cluster import Sandbox
-from ktui._adapters.sandbox.nodes.ports import claim_ports
-from ktui._adapters.sandbox.nodes.readiness import is_zookeeper_ready
-from ktui._adapters.sandbox.spec import HOST, FaultAction, SandboxMode, SandboxSpec
-from ktui._adapters.sandbox.state import Node, SandboxState
+from ktui.adapters.client.connections.blocking.policy import OVERRIDE, Role
+from ktui.adapters.sandbox import properties, storage
+from ktui.adapters.sandbox.cluster import Sandbox
+from ktui.adapters.sandbox.nodes.ports import claim_ports
+from ktui.adapters.sandbox.nodes.readiness import is_zookeeper_ready
+from ktui.adapters.sandbox.spec import HOST, FaultAction, SandboxMode, SandboxSpec
+from ktui.adapters.sandbox.state import Node, SandboxState
 from tests.integration.secured_zookeeper import CERTIFICATES, tls_settings
 from tests.support.clients.independent import Librdkafka, wait_until
 from tests.support.clusters.broker_probe import BrokerProbe

@@ -14,7 +14,7 @@ from typing import Final
 
 import pytest
 
-from ktui._adapters.problems.model import Problem, ProblemKind, SuggestedAction
+from ktui.adapters.problems.model import Problem, ProblemKind, SuggestedAction
 from tests.integration.real import ROOT
 from tests.support.figures import Report
 from tests.support.live import Live, is_fully_loaded, target

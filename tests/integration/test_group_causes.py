@@ -14,13 +14,13 @@ from typing import Final
 
 import pytest
 
-from ktui._adapters.groups.causes.facts import GroupFacts
-from ktui._adapters.groups.causes.finding import Finding, LagCause
-from ktui._adapters.groups.causes.inspection import GroupInspection
-from ktui._adapters.groups.causes.rules import diagnose_lag
-from ktui._adapters.live.oneshot import open_cluster
-from ktui._adapters.sandbox.cluster import Sandbox
-from ktui._adapters.sandbox.spec import FaultAction, SandboxMode
+from ktui.adapters.groups.causes.facts import GroupFacts
+from ktui.adapters.groups.causes.finding import Finding, LagCause
+from ktui.adapters.groups.causes.inspection import GroupInspection
+from ktui.adapters.groups.causes.rules import diagnose_lag
+from ktui.adapters.live.oneshot import open_cluster
+from ktui.adapters.sandbox.cluster import Sandbox
+from ktui.adapters.sandbox.spec import FaultAction, SandboxMode
 from tests.integration.real import Real
 from tests.support.clients.independent import Librdkafka, wait_until
 from tests.support.clients.readers import KINDS, Kind

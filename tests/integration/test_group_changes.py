@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from ktui._adapters.sandbox.cluster import Sandbox
+from ktui.adapters.sandbox.cluster import Sandbox
 from tests.integration.consumer_group import Group
 from tests.integration.real import WITHIN_S, Real
 from tests.support.clients.independent import wait_until

@@ -15,13 +15,13 @@ import pytest
 from confluent_kafka import Consumer, KafkaException, Producer, TopicPartition
 from confluent_kafka.admin import AdminClient
 
-from ktui._adapters.groups.history.events import GroupEventKind, group_events
-from ktui._adapters.groups.history.lag import GroupHistory, read_history
-from ktui._adapters.groups.history.log_reader import ReadLimits, read_group_log
-from ktui._adapters.groups.history.model import GroupLog
-from ktui._adapters.groups.model import GroupType
-from ktui._adapters.live.oneshot import OpenCluster, open_cluster
-from ktui._adapters.sandbox.spec import SandboxMode
+from ktui.adapters.groups.history.events import GroupEventKind, group_events
+from ktui.adapters.groups.history.lag import GroupHistory, read_history
+from ktui.adapters.groups.history.log_reader import ReadLimits, read_group_log
+from ktui.adapters.groups.history.model import GroupLog
+from ktui.adapters.groups.model import GroupType
+from ktui.adapters.live.oneshot import OpenCluster, open_cluster
+from ktui.adapters.sandbox.spec import SandboxMode
 from tests.integration.real import WITHIN_S, Real
 from tests.integration.single_node import single_node
 from tests.support.clients.independent import Librdkafka, wait_until

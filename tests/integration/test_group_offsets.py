@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 from confluent_kafka import Producer
 
-from ktui._adapters.sandbox.cluster import Sandbox
+from ktui.adapters.sandbox.cluster import Sandbox
 from tests.integration.consumer_group import Group
 from tests.integration.offset_tool import reset_with_tool
 from tests.integration.real import WITHIN_S, Real

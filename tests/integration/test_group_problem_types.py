@@ -16,8 +16,8 @@ from typing import Any, Final
 
 import pytest
 
-from ktui._adapters.problems.model import Problem
-from ktui._adapters.sandbox.cluster import Sandbox
+from ktui.adapters.problems.model import Problem
+from ktui.adapters.sandbox.cluster import Sandbox
 from tests.integration.faulty_groups import ExpectedProblems, FaultyGroups
 from tests.integration.real import Real
 from tests.support.clients.readers import KINDS

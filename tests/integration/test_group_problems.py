@@ -8,13 +8,13 @@ from collections.abc import Callable, Iterator
 import pytest
 from confluent_kafka import Consumer, Producer, TopicPartition
 
-from ktui._adapters.groups import health, lag, poller, schedule, verdict
-from ktui._adapters.groups.model import LagStatus
-from ktui._adapters.groups.snapshot import GroupInterest
-from ktui._adapters.live.feed import Feed
-from ktui._adapters.live.state_publisher import ClusterState
-from ktui._adapters.problems.model import Severity
-from ktui._adapters.sandbox.cluster import Sandbox
+from ktui.adapters.groups import health, lag, poller, schedule, verdict
+from ktui.adapters.groups.model import LagStatus
+from ktui.adapters.groups.snapshot import GroupInterest
+from ktui.adapters.live.feed import Feed
+from ktui.adapters.live.state_publisher import ClusterState
+from ktui.adapters.problems.model import Severity
+from ktui.adapters.sandbox.cluster import Sandbox
 from tests.support.clients.independent import wait_until
 from tests.support.clients.readers import KINDS, MemberBehaviour
 from tests.support.clients.unhealthy_groups import UnhealthyGroups

@@ -13,11 +13,11 @@ from typing import Any, Final
 import pytest
 from confluent_kafka import Consumer
 
-from ktui._adapters.acls.model import ResourceKind
-from ktui._adapters.changes.registry import OPERATIONS_BY_NAME
-from ktui._adapters.client.protocol.acl_operation import AclOperation
-from ktui._adapters.sandbox.spec import SandboxMode
-from ktui._tui.actions.permissions import READ_ACCESS, RequiredPermission
+from ktui.adapters.acls.model import ResourceKind
+from ktui.adapters.changes.registry import OPERATIONS_BY_NAME
+from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.sandbox.spec import SandboxMode
+from ktui.tui.actions.permissions import READ_ACCESS, RequiredPermission
 from tests.benchmarks.peers.tools import kafka_tools
 from tests.integration.acl_grants import GuestPermissions
 from tests.integration.real import WITHIN_S, Real

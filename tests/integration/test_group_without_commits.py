@@ -15,7 +15,7 @@ import pytest
 from confluent_kafka import ConsumerGroupTopicPartitions, Producer, TopicPartition
 from confluent_kafka.admin import AdminClient
 
-from ktui._adapters.sandbox.spec import SandboxMode
+from ktui.adapters.sandbox.spec import SandboxMode
 from tests.integration.group_protocol import id_of, port
 from tests.integration.offset_commits import commit
 from tests.integration.offset_tool import reset_with_tool

@@ -21,26 +21,26 @@ import pytest
 from confluent_kafka import Consumer, ElectionType, KafkaError, KafkaException, Producer, TopicPartition
 from confluent_kafka.admin import AdminClient
 
-from ktui._adapters.acls.model import AclEntry
-from ktui._adapters.changes.change import Change
-from ktui._adapters.changes.operations.abort_transaction import AbortTransaction
-from ktui._adapters.changes.operations.create_acls import CreateAcls
-from ktui._adapters.changes.operations.fence_producer import FenceProducer
-from ktui._adapters.changes.waiting import WaitPolicy
-from ktui._adapters.client.batches.builder import BatchBuilder, ProducerId
-from ktui._adapters.client.connections.codec import ApiKey, _kio_codec
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.client.connections.lane import Lane
-from ktui._adapters.client.connections.link import Link
-from ktui._adapters.client.connections.pool import BrokerPool
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.client.requests.produce import add_partitions, end_transaction, init_producer_id, produce
-from ktui._adapters.common.addresses import parse_addresses
-from ktui._adapters.common.errors import AdapterError
-from ktui._adapters.live.oneshot import open_cluster
-from ktui._adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSecurity, SandboxSpec
-from ktui._tui.cli.exits import exit_code_for
-from ktui._tui.cli.transactions.reading import list_transactions
+from ktui.adapters.acls.model import AclEntry
+from ktui.adapters.changes.change import Change
+from ktui.adapters.changes.operations.abort_transaction import AbortTransaction
+from ktui.adapters.changes.operations.create_acls import CreateAcls
+from ktui.adapters.changes.operations.fence_producer import FenceProducer
+from ktui.adapters.changes.waiting import WaitPolicy
+from ktui.adapters.client.batches.builder import BatchBuilder, ProducerId
+from ktui.adapters.client.connections.codec import ApiKey, _kio_codec
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.requests.produce import add_partitions, end_transaction, init_producer_id, produce
+from ktui.adapters.common.addresses import parse_addresses
+from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.live.oneshot import open_cluster
+from ktui.adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSecurity, SandboxSpec
+from ktui.tui.cli.exits import exit_code_for
+from ktui.tui.cli.transactions.reading import list_transactions
 from tests.benchmarks.peers.tools import kafka_tools
 from tests.integration.secured import PLAINTEXT, Secured
 from tests.support.clients.independent import wait_until

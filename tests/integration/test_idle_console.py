@@ -6,7 +6,7 @@ from contextlib import ExitStack
 
 import pytest
 
-from ktui._adapters.sandbox.spec import SandboxMode, SandboxSpec
+from ktui.adapters.sandbox.spec import SandboxMode, SandboxSpec
 from tests.integration.authorizers import KINDS
 from tests.integration.live_console import live
 from tests.support.clients.independent import Librdkafka

@@ -8,8 +8,8 @@ from pathlib import Path
 
 import pytest
 
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.sandbox.spec import SandboxMode
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.sandbox.spec import SandboxMode
 from tests.integration.backups import create
 from tests.integration.real import Real
 from tests.integration.single_node import SingleNode, single_node

@@ -10,9 +10,9 @@ from typing import Final
 
 import pytest
 
-from ktui._adapters.sandbox import launch
-from ktui._adapters.sandbox.listeners import ADMIN
-from ktui._adapters.sandbox.spec import HOST, SandboxMode
+from ktui.adapters.sandbox import launch
+from ktui.adapters.sandbox.listeners import ADMIN
+from ktui.adapters.sandbox.spec import HOST, SandboxMode
 from tests.integration import kdc
 from tests.integration.connection_checks import check_main_features
 from tests.integration.kdc import REALM, Kdc

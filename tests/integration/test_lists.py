@@ -11,8 +11,8 @@ from uuid import uuid4
 
 import pytest
 
-from ktui._adapters.sandbox.cluster import Sandbox
-from ktui._adapters.sandbox.spec import FaultAction
+from ktui.adapters.sandbox.cluster import Sandbox
+from ktui.adapters.sandbox.spec import FaultAction
 from tests.support.clients.independent import Librdkafka, becomes_true, wait_until
 from tests.support.patience import PROCESS_PATIENCE_S, SERVER_PATIENCE_S
 from tests.tui.cli.ktui_runner import ktui

@@ -12,7 +12,7 @@ from typing import Final
 
 import pytest
 
-from ktui._adapters.sandbox.spec import SandboxMode
+from ktui.adapters.sandbox.spec import SandboxMode
 from tests.integration.single_node import SingleNode, single_node
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.terminal import Terminal, ktui

@@ -17,8 +17,8 @@ import psutil
 import pytest
 from confluent_kafka import Consumer, KafkaException, TopicPartition
 
-from ktui._adapters.sandbox.cluster import Sandbox
-from ktui._adapters.sandbox.spec import FaultAction, SandboxMode
+from ktui.adapters.sandbox.cluster import Sandbox
+from ktui.adapters.sandbox.spec import FaultAction, SandboxMode
 from tests.support.clients.independent import Librdkafka, wait_until
 from tests.support.figures import Report
 from tests.support.network.slow_link import SlowLink

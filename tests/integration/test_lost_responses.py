@@ -11,7 +11,7 @@ from uuid import uuid4
 
 import pytest
 
-from ktui._adapters.sandbox.spec import SandboxMode
+from ktui.adapters.sandbox.spec import SandboxMode
 from tests.integration.real import WITHIN_S, Real
 from tests.integration.single_node import single_node
 from tests.support.clients.independent import Librdkafka, wait_until

@@ -10,12 +10,12 @@ from typing import Final
 
 import pytest
 
-from ktui._adapters.client.connections.lane import Lane
-from ktui._adapters.cluster.events import Gap, TopicsReplaced
-from ktui._adapters.cluster.model import BrokerState
-from ktui._adapters.polling.log_coverage import LogState
-from ktui._adapters.sandbox.cluster import Sandbox
-from ktui._adapters.sandbox.spec import FaultAction
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.cluster.events import Gap, TopicsReplaced
+from ktui.adapters.cluster.model import BrokerState
+from ktui.adapters.polling.log_coverage import LogState
+from ktui.adapters.sandbox.cluster import Sandbox
+from ktui.adapters.sandbox.spec import FaultAction
 from tests.integration.metadata_log_helpers import (
     collect_events,
     faults_of,

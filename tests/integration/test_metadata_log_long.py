@@ -14,10 +14,10 @@ from typing import Any, Final
 
 import pytest
 
-from ktui._adapters.cluster.events import Gap
-from ktui._adapters.cluster.model import BrokerState
-from ktui._adapters.sandbox.cluster import Sandbox
-from ktui._adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSpec
+from ktui.adapters.cluster.events import Gap
+from ktui.adapters.cluster.model import BrokerState
+from ktui.adapters.sandbox.cluster import Sandbox
+from ktui.adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSpec
 from tests.integration.conftest import heal
 from tests.integration.metadata_log_helpers import collect_events, is_followed, log_target, wait_until_equal
 from tests.support.clients.independent import quorum_leader, wait_until
@@ -102,10 +102,10 @@ def test_metadata_log_reader_reports_a_gap_if_it_falls_behind_the_log_start_offs
 
 def log_start(sandbox: Sandbox) -> int:
     """Return the start offset of the leader's metadata log."""
-    from ktui._adapters.client.connections.lane import Lane
-    from ktui._adapters.client.connections.pool import BrokerPool
-    from ktui._adapters.client.requests.metadata_log import fetch_log
-    from ktui._adapters.common.addresses import Address
+    from ktui.adapters.client.connections.lane import Lane
+    from ktui.adapters.client.connections.pool import BrokerPool
+    from ktui.adapters.client.requests.metadata_log import fetch_log
+    from ktui.adapters.common.addresses import Address
 
     leader = quorum_leader(f"{sandbox.bootstrap_controllers}")
     port = next(node.port for node in sandbox.status().nodes if node.id == leader.id)

@@ -12,8 +12,8 @@ from uuid import uuid4
 
 import pytest
 
-from ktui._adapters.sandbox.cluster import Sandbox
-from ktui._adapters.sandbox.spec import SandboxMode, SandboxSpec
+from ktui.adapters.sandbox.cluster import Sandbox
+from ktui.adapters.sandbox.spec import SandboxMode, SandboxSpec
 from tests.integration.conftest import SharedSandboxes
 from tests.support.clients.independent import Librdkafka, PlainZooKeeper
 from tests.support.clients.raw_quorum import RawQuorum

@@ -16,13 +16,13 @@ from typing import Any, NamedTuple
 
 import pytest
 
-from ktui._adapters.cluster.model import BrokerState
-from ktui._adapters.cluster.partitions import partitions
-from ktui._adapters.common.errors import AdapterError
-from ktui._adapters.recordings.player import Player
-from ktui._adapters.recordings.recording import Recording
-from ktui._adapters.sandbox.nodes.ports import claim_ports
-from ktui._adapters.sandbox.spec import FaultAction, NodeState, Role, SandboxMode, SandboxSpec
+from ktui.adapters.cluster.model import BrokerState
+from ktui.adapters.cluster.partitions import partitions
+from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.recordings.player import Player
+from ktui.adapters.recordings.recording import Recording
+from ktui.adapters.sandbox.nodes.ports import claim_ports
+from ktui.adapters.sandbox.spec import FaultAction, NodeState, Role, SandboxMode, SandboxSpec
 from tests.integration.conftest import SharedSandboxes
 from tests.integration.upgrading import Upgrading, running
 from tests.support.clients.independent import becomes_true, wait_until

@@ -12,7 +12,7 @@ from typing import Any, Final, NamedTuple
 
 import pytest
 
-from ktui._adapters.mirror import poller
+from ktui.adapters.mirror import poller
 from tests.support.clusters.mirror_failover import HEALTHY, Clients, Workload
 from tests.support.clusters.mirror_maker import TwoProfiles, mirror_maker, one_broker
 from tests.support.figures import Report

@@ -8,12 +8,12 @@ from pathlib import Path
 import pytest
 from confluent_kafka import Producer
 
-from ktui._adapters.groups.log_offsets import merge_ranges
-from ktui._adapters.groups.snapshot import GroupInterest
-from ktui._adapters.mirror import incoming, poller
-from ktui._compat.retired.metrics import build_metrics_page
+from ktui.adapters.groups.log_offsets import merge_ranges
+from ktui.adapters.groups.snapshot import GroupInterest
+from ktui.adapters.mirror import incoming, poller
 from tests.support.clients.independent import wait_until
 from tests.support.clusters.mirror_maker import mirror_maker, one_broker, try_commit
+from tests.support.leftovers.metrics import build_metrics_page
 from tests.support.live import Live, target
 from tests.support.patience import SERVER_PATIENCE_S
 

@@ -17,7 +17,7 @@ import pytest
 from confluent_kafka import Consumer, KafkaException, Producer, TopicPartition
 from confluent_kafka.admin import AdminClient, NewPartitions  # type: ignore[attr-defined]
 
-from ktui._adapters.sandbox.spec import FaultAction, SandboxMode
+from ktui.adapters.sandbox.spec import FaultAction, SandboxMode
 from tests.integration.real import Real
 from tests.support.clients.independent import wait_until
 from tests.support.clusters.mirror_maker import (

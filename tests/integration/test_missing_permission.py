@@ -25,8 +25,8 @@ from kio.schema.alter_client_quotas.v1 import request as quota_request
 from kio.schema.alter_client_quotas.v1 import response as quota_response
 from kio.static.primitive import f64
 
-from ktui._adapters.sandbox.cluster import Sandbox
-from ktui._adapters.sandbox.spec import SandboxMode, SandboxSpec
+from ktui.adapters.sandbox.cluster import Sandbox
+from ktui.adapters.sandbox.spec import SandboxMode, SandboxSpec
 from tests.integration.authorizers import AUTHORIZERS, CLUSTER, KINDS
 from tests.support.clients.independent import Librdkafka, wait_until
 from tests.support.clusters.factory import running_sandbox

@@ -9,7 +9,7 @@ from contextlib import chdir
 import click
 import pytest
 
-from ktui._tui.cli.examples import EXAMPLES
+from ktui.tui.cli.examples import EXAMPLES
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.production.catalogue import GROUPS, ORDERS, TOPICS
 from tests.support.production.commands import COMMANDS, LIVE_GROUP, cluster, resources, with_profile

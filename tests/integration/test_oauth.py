@@ -10,8 +10,8 @@ from typing import Final
 
 import pytest
 
-from ktui._adapters.sandbox import launch
-from ktui._adapters.sandbox.spec import FaultAction, SandboxMode
+from ktui.adapters.sandbox import launch
+from ktui.adapters.sandbox.spec import FaultAction, SandboxMode
 from tests.integration.rotation import (
     is_retry_suspended,
     wait_for_output,

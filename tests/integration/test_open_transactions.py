@@ -13,11 +13,11 @@ from uuid import uuid4
 import pytest
 from confluent_kafka import Consumer, Producer, TopicPartition
 
-from ktui._adapters.client.batches.builder import BatchBuilder, ProducerId
-from ktui._adapters.client.connections.lane import Lane
-from ktui._adapters.client.requests.produce import add_partitions, init_producer_id, produce
-from ktui._adapters.live.oneshot import open_cluster
-from ktui._adapters.sandbox.spec import SandboxMode
+from ktui.adapters.client.batches.builder import BatchBuilder, ProducerId
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.requests.produce import add_partitions, init_producer_id, produce
+from ktui.adapters.live.oneshot import open_cluster
+from ktui.adapters.sandbox.spec import SandboxMode
 from tests.integration.secured import PLAINTEXT, Secured
 from tests.support.clients.independent import wait_until
 from tests.support.clients.unhealthy_groups import Transaction

@@ -12,8 +12,8 @@ from uuid import uuid4
 
 import pytest
 
-from ktui._adapters.sandbox.cluster import Sandbox
-from ktui._adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSpec
+from ktui.adapters.sandbox.cluster import Sandbox
+from ktui.adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSpec
 from tests.integration.conftest import heal
 from tests.integration.real import NO_LIMIT, Real
 from tests.support.clients.independent import Librdkafka, ObservedPartition, wait_until

@@ -15,13 +15,13 @@ from uuid import uuid4
 import pytest
 from confluent_kafka import Consumer, Producer, TopicPartition
 
-from ktui._adapters.acls.model import ResourceKind
-from ktui._adapters.changes.change import DocumentedChange
-from ktui._adapters.changes.reassignments.balance_operation import BALANCE_PERMISSIONS
-from ktui._adapters.changes.registry import OPERATIONS_BY_NAME
-from ktui._adapters.client.protocol.acl_operation import AclOperation
-from ktui._adapters.sandbox.spec import SandboxMode
-from ktui._tui.actions.permissions import (
+from ktui.adapters.acls.model import ResourceKind
+from ktui.adapters.changes.change import DocumentedChange
+from ktui.adapters.changes.reassignments.balance_operation import BALANCE_PERMISSIONS
+from ktui.adapters.changes.registry import OPERATIONS_BY_NAME
+from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.sandbox.spec import SandboxMode
+from ktui.tui.actions.permissions import (
     DESCRIBE_GROUP,
     DESCRIBE_TOPIC,
     MONITORING_PERMISSIONS,
@@ -30,7 +30,7 @@ from ktui._tui.actions.permissions import (
     DataAccess,
     RequiredPermission,
 )
-from ktui._tui.text.verdict import NO_VISIBLE_TOPICS_MESSAGE
+from ktui.tui.text.verdict import NO_VISIBLE_TOPICS_MESSAGE
 from tests.integration.acl_grants import PRINCIPAL, GuestPermissions
 from tests.integration.balance_runs import MB
 from tests.integration.real import NO_LIMIT

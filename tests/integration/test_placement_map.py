@@ -8,10 +8,10 @@ from pathlib import Path
 import pytest
 from textual.pilot import Pilot
 
-from ktui._adapters.live.feed import Feed
-from ktui._adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSpec
-from ktui._tui.application.app import KtuiApp
-from ktui._tui.console.settings import ConsoleSettings
+from ktui.adapters.live.feed import Feed
+from ktui.adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSpec
+from ktui.tui.application.app import KtuiApp
+from ktui.tui.console.settings import ConsoleSettings
 from tests.integration.conftest import SharedSandboxes
 from tests.integration.upgrading import running
 from tests.support.clients.independent import Librdkafka, ObservedCluster, ObservedPartition

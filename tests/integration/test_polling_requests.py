@@ -7,10 +7,10 @@ from unittest.mock import create_autospec
 
 import pytest
 
-from ktui._adapters.client.connections.endpoint import Endpoint
-from ktui._adapters.client.connections.lane import Lane
-from ktui._adapters.live.oneshot import open_cluster
-from ktui._adapters.sandbox.cluster import Sandbox
+from ktui.adapters.client.connections.endpoint import Endpoint
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.live.oneshot import open_cluster
+from ktui.adapters.sandbox.cluster import Sandbox
 from tests.support.clients.independent import Librdkafka, wait_until
 from tests.support.live import Live, is_fully_loaded, target
 from tests.support.patience import SERVER_PATIENCE_S

@@ -9,13 +9,13 @@ from uuid import uuid4
 
 import pytest
 
-from ktui._adapters.polling import throttles
-from ktui._adapters.problems.model import SuggestedAction
-from ktui._adapters.sandbox.cluster import Sandbox
-from ktui._adapters.sandbox.spec import FaultAction
-from ktui._tui.problems.outage import summarize_outage
-from ktui._tui.text.times import TimeFormatter
-from ktui._widgets.text.cells import plain
+from ktui.adapters.polling import throttles
+from ktui.adapters.problems.model import SuggestedAction
+from ktui.adapters.sandbox.cluster import Sandbox
+from ktui.adapters.sandbox.spec import FaultAction
+from ktui.tui.problems.outage import summarize_outage
+from ktui.tui.text.times import TimeFormatter
+from ktui.widgets.text.cells import plain
 from tests.integration.watching import SLACK_S, Watcher, watching, watching_brokers
 from tests.support.clients.readers import KINDS
 from tests.support.clients.unhealthy_groups import UnhealthyGroups

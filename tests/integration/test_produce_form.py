@@ -7,8 +7,8 @@ import re
 from pathlib import Path
 from typing import Final
 
-from ktui._adapters.records.partitioning.partitioners import partition_for_key
-from ktui._adapters.sandbox.cluster import Sandbox
+from ktui.adapters.records.partitioning.partitioners import partition_for_key
+from ktui.adapters.sandbox.cluster import Sandbox
 from tests.integration.produced_topics import OwnTopic, compacted_by_librdkafka, new_topic
 from tests.support.programs.terminal import Terminal, ktui
 

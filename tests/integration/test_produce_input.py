@@ -13,7 +13,7 @@ from random import Random
 
 import pytest
 
-from ktui._adapters.sandbox.cluster import Sandbox
+from ktui.adapters.sandbox.cluster import Sandbox
 from tests.adapters.records.decoding.stub_registry import StubRegistry
 from tests.integration.produced_topics import OwnTopic, new_topic
 from tests.support.clients.independent import wait_until

@@ -13,10 +13,10 @@ from typing import Final
 import pytest
 from confluent_kafka import Producer
 
-from ktui._adapters.changes.dlq.selection import SendBack
-from ktui._adapters.changes.plan import OutcomeState
-from ktui._adapters.common.errors import RequestError
-from ktui._adapters.sandbox.cluster import Sandbox
+from ktui.adapters.changes.dlq.selection import SendBack
+from ktui.adapters.changes.plan import OutcomeState
+from ktui.adapters.common.errors import RequestError
+from ktui.adapters.sandbox.cluster import Sandbox
 from tests.integration.real import Real
 from tests.support.clients.dead_letters import Written, connect_headers, read_all, write
 from tests.support.clients.independent import wait_until

@@ -14,10 +14,10 @@ from typing import Any, Final
 import pytest
 from confluent_kafka import Producer
 
-from ktui._adapters.acls.model import ResourceKind
-from ktui._adapters.client.protocol.acl_operation import AclOperation
-from ktui._adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSecurity, SandboxSpec
-from ktui._tui.actions.permissions import RequiredPermission
+from ktui.adapters.acls.model import ResourceKind
+from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSecurity, SandboxSpec
+from ktui.tui.actions.permissions import RequiredPermission
 from tests.benchmarks.peers.tools import kafka_tools
 from tests.integration.acl_grants import GuestPermissions
 from tests.integration.real import Real

@@ -6,10 +6,10 @@ from collections.abc import Callable
 
 import pytest
 
-from ktui._adapters.problems.model import ProblemKind
-from ktui._adapters.problems.tracker import ProblemsSnapshot
-from ktui._adapters.sandbox.cluster import Sandbox
-from ktui._adapters.sandbox.spec import FaultAction
+from ktui.adapters.problems.model import ProblemKind
+from ktui.adapters.problems.tracker import ProblemsSnapshot
+from ktui.adapters.sandbox.cluster import Sandbox
+from ktui.adapters.sandbox.spec import FaultAction
 from tests.support.live import Live, is_fully_loaded, target
 
 SOON_S = 20.0

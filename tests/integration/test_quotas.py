@@ -10,9 +10,9 @@ from typing import Any
 import pytest
 from confluent_kafka import Consumer, Producer, TopicPartition
 
-from ktui._adapters.changes.operations.set_quota import SetQuota
-from ktui._adapters.changes.registry import OPERATIONS_BY_NAME
-from ktui._adapters.sandbox.cluster import Sandbox
+from ktui.adapters.changes.operations.set_quota import SetQuota
+from ktui.adapters.changes.registry import OPERATIONS_BY_NAME
+from ktui.adapters.sandbox.cluster import Sandbox
 from tests.integration.real import WITHIN_S, Real
 from tests.support.clients.dead_letters import connect_headers
 from tests.support.clients.independent import retry_transient, wait_until

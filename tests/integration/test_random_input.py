@@ -9,8 +9,8 @@ from contextlib import closing, suppress
 import pytest
 from confluent_kafka import Consumer, KafkaException, Producer, TopicPartition
 
-from ktui._adapters.sandbox.spec import SandboxMode, SandboxSpec
-from ktui._tui.actions.screens import SCREENS
+from ktui.adapters.sandbox.spec import SandboxMode, SandboxSpec
+from ktui.tui.actions.screens import SCREENS
 from tests.support.clients.independent import Librdkafka, wait_until
 from tests.support.clusters.factory import running_sandbox
 from tests.support.patience import SERVER_PATIENCE_S

@@ -15,14 +15,14 @@ import pytest
 from confluent_kafka import KafkaException, Producer, TopicPartition
 from confluent_kafka.admin import AdminClient, NewPartitions, OffsetSpec  # type: ignore[attr-defined]
 
-from ktui._adapters.cluster.model import BrokerState, ClusterSnapshot
-from ktui._adapters.live.oneshot import open_cluster
-from ktui._adapters.rates.frames import RateFrame
-from ktui._adapters.rates.keys import CLUSTER
-from ktui._adapters.rates.sampling.measure import ThroughputMeasurement, measure_rates
-from ktui._adapters.rates.snapshot import RatesSnapshot
-from ktui._adapters.sandbox.cluster import Sandbox
-from ktui._adapters.sandbox.spec import FaultAction
+from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
+from ktui.adapters.live.oneshot import open_cluster
+from ktui.adapters.rates.frames import RateFrame
+from ktui.adapters.rates.keys import CLUSTER
+from ktui.adapters.rates.sampling.measure import ThroughputMeasurement, measure_rates
+from ktui.adapters.rates.snapshot import RatesSnapshot
+from ktui.adapters.sandbox.cluster import Sandbox
+from ktui.adapters.sandbox.spec import FaultAction
 from tests.integration.produced_topics import read_topic
 from tests.integration.rate_watching import Watched, watch
 from tests.support.clients.independent import Librdkafka, wait_until

@@ -25,20 +25,20 @@ from confluent_kafka.admin import (
     UserScramCredentialUpsertion,
 )
 
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.cluster.model import BrokerState, ClusterSnapshot
-from ktui._adapters.common.web_address import parse_web_addresses
-from ktui._adapters.groups.snapshot import GroupInterest
-from ktui._adapters.live.state_publisher import ClusterState
-from ktui._adapters.problems.tracker import NOT_CHECKED
-from ktui._adapters.rates.keys import CLUSTER
-from ktui._adapters.recordings.directories.writer import RecordingDirectory, RecordingRetention
-from ktui._adapters.recordings.metadata_tape import MetadataLogTape
-from ktui._adapters.recordings.player import Player
-from ktui._adapters.recordings.recording import Recording
-from ktui._adapters.recordings.session import record_into
-from ktui._adapters.sandbox.cluster import Sandbox
-from ktui._adapters.sandbox.spec import FaultAction
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
+from ktui.adapters.common.web_address import parse_web_addresses
+from ktui.adapters.groups.snapshot import GroupInterest
+from ktui.adapters.live.state_publisher import ClusterState
+from ktui.adapters.problems.tracker import NOT_CHECKED
+from ktui.adapters.rates.keys import CLUSTER
+from ktui.adapters.recordings.directories.writer import RecordingDirectory, RecordingRetention
+from ktui.adapters.recordings.metadata_tape import MetadataLogTape
+from ktui.adapters.recordings.player import Player
+from ktui.adapters.recordings.recording import Recording
+from ktui.adapters.recordings.session import record_into
+from ktui.adapters.sandbox.cluster import Sandbox
+from ktui.adapters.sandbox.spec import FaultAction
 from tests.adapters.connectors.stub_worker import StubWorker
 from tests.integration.recording_helpers import PLANTED, stable_fields, target_of, unpacked
 from tests.support.clients.readers import KINDS, MemberBehaviour

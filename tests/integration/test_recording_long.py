@@ -16,16 +16,16 @@ import psutil
 import pytest
 from confluent_kafka.admin import AdminClient, NewTopic
 
-from ktui._adapters.common.web_address import parse_web_addresses
-from ktui._adapters.connectors.model import ConnectorsSnapshot
-from ktui._adapters.groups.snapshot import GroupsSnapshot
-from ktui._adapters.problems.tracker import NOT_CHECKED, ProblemsSnapshot
-from ktui._adapters.recordings.directories.files import list_recordings
-from ktui._adapters.recordings.directories.tape import open_directory_tape
-from ktui._adapters.recordings.player import Player
-from ktui._adapters.sandbox.connect.sample_connectors import FAILING_SINK, TOPIC
-from ktui._adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSpec
-from ktui._adapters.sandbox.traffic import Traffic
+from ktui.adapters.common.web_address import parse_web_addresses
+from ktui.adapters.connectors.model import ConnectorsSnapshot
+from ktui.adapters.groups.snapshot import GroupsSnapshot
+from ktui.adapters.problems.tracker import NOT_CHECKED, ProblemsSnapshot
+from ktui.adapters.recordings.directories.files import list_recordings
+from ktui.adapters.recordings.directories.tape import open_directory_tape
+from ktui.adapters.recordings.player import Player
+from ktui.adapters.sandbox.connect.sample_connectors import FAILING_SINK, TOPIC
+from ktui.adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSpec
+from ktui.adapters.sandbox.traffic import Traffic
 from tests.integration.connect_worker import WithConnect
 from tests.integration.real import Real
 from tests.integration.recording_helpers import PLANTED, stable_fields, target_of, unpacked

@@ -12,8 +12,8 @@ from uuid import uuid4
 
 import pytest
 
-from ktui._adapters.sandbox.cluster import Sandbox
-from ktui._adapters.sandbox.spec import FaultAction
+from ktui.adapters.sandbox.cluster import Sandbox
+from ktui.adapters.sandbox.spec import FaultAction
 from tests.integration.keyboard_steps import PATIENCE_S, confirm_plan, go, has, submit_form
 from tests.integration.real import WITHIN_S, Real
 from tests.integration.topic_checks import try_create_topic
@@ -25,8 +25,8 @@ pytestmark = [pytest.mark.integration, pytest.mark.matrix]
 CLUSTER: Final = "till"
 """The name of the profile."""
 SOON_LOCKED: Final = """
-from ktui._tui.cli import main
-from ktui._tui.dialogs import unlock
+from ktui.tui.cli import main
+from ktui.tui.dialogs import unlock
 unlock.UNLOCKED_S = 8
 main()
 """

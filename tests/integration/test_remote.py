@@ -14,7 +14,7 @@ from typing import Final
 import pytest
 from confluent_kafka import Consumer, Producer, TopicPartition
 
-from ktui._adapters.sandbox.spec import FaultAction, SandboxMode
+from ktui.adapters.sandbox.spec import FaultAction, SandboxMode
 from tests.integration.secured import PLAINTEXT, Secured
 from tests.support.clients.independent import retry_transient, wait_until
 from tests.support.clusters.factory import discard

@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 from confluent_kafka.schema_registry import SchemaRegistryClient
 
-from ktui._adapters.sandbox.cluster import Sandbox
+from ktui.adapters.sandbox.cluster import Sandbox
 from tests.integration.apicurio import Apicurio, apicurio
 from tests.integration.confluent_serdes import CONTENT, ORDER, Serdes, register
 from tests.integration.produced_topics import read_topic

@@ -13,7 +13,7 @@ from typing import Final
 
 import pytest
 
-from ktui._adapters.sandbox.spec import SandboxMode, SandboxSpec
+from ktui.adapters.sandbox.spec import SandboxMode, SandboxSpec
 from tests.integration.real import ROOT, Real
 from tests.integration.safe_to_stop_command import affected_partitions, stop_verdicts
 from tests.support.clients.independent import wait_until

@@ -7,8 +7,8 @@ from pathlib import Path
 
 import pytest
 
-from ktui._adapters.sandbox.cluster import Sandbox
-from ktui._adapters.sandbox.spec import FaultAction
+from ktui.adapters.sandbox.cluster import Sandbox
+from ktui.adapters.sandbox.spec import FaultAction
 from tests.integration.real import Real
 from tests.integration.safe_to_stop_command import affected_partitions, stop_verdicts
 

@@ -11,7 +11,7 @@ import pytest
 from confluent_kafka import KafkaError, KafkaException, Producer
 from confluent_kafka.admin import AdminClient, NewTopic  # type: ignore[attr-defined]
 
-from ktui._adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSpec
+from ktui.adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSpec
 from tests.integration.real import Real
 from tests.integration.safe_to_stop_command import affected_partitions, stop_verdicts
 from tests.support.clients.client_impact import probe_client_impact

@@ -10,9 +10,9 @@ from pathlib import Path
 
 import pytest
 
-from ktui._adapters.cluster.model import BrokerState
-from ktui._adapters.live.oneshot import open_cluster
-from ktui._adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSpec
+from ktui.adapters.cluster.model import BrokerState
+from ktui.adapters.live.oneshot import open_cluster
+from ktui.adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSpec
 from tests.integration.real import Real
 from tests.integration.safe_to_stop_command import stop_verdicts
 from tests.support.clients.independent import wait_until

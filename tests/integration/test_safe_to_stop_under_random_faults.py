@@ -18,9 +18,9 @@ from typing import Any, Final, NamedTuple
 import pytest
 from confluent_kafka import KafkaError, Message, Producer
 
-from ktui._adapters.sandbox.cluster import Sandbox
-from ktui._adapters.sandbox.errors import NodeFailedError
-from ktui._adapters.sandbox.spec import FaultAction, NodeState, NodeStatus, Role
+from ktui.adapters.sandbox.cluster import Sandbox
+from ktui.adapters.sandbox.errors import NodeFailedError
+from ktui.adapters.sandbox.spec import FaultAction, NodeState, NodeStatus, Role
 from tests.integration.fault_topologies import SEED, TOPOLOGIES
 from tests.integration.real import Real
 from tests.integration.safe_to_stop_command import affected_partitions

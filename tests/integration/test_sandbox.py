@@ -12,11 +12,11 @@ import pytest
 from confluent_kafka import Consumer, KafkaException, Message
 from confluent_kafka.admin import AdminClient  # type: ignore[attr-defined]
 
-from ktui._adapters.sandbox.cluster import Sandbox
-from ktui._adapters.sandbox.consumers import SAMPLE_CONSUMERS
-from ktui._adapters.sandbox.errors import SandboxError
-from ktui._adapters.sandbox.spec import FaultAction, NodeState
-from ktui._adapters.sandbox.traffic import SAMPLE_TOPICS, write_burst
+from ktui.adapters.sandbox.cluster import Sandbox
+from ktui.adapters.sandbox.consumers import SAMPLE_CONSUMERS
+from ktui.adapters.sandbox.errors import SandboxError
+from ktui.adapters.sandbox.spec import FaultAction, NodeState
+from ktui.adapters.sandbox.traffic import SAMPLE_TOPICS, write_burst
 from tests.integration.sandbox_command import WAIT_S, environment, ktui_sandbox, wait_for
 
 pytestmark = [pytest.mark.integration, pytest.mark.dedicated_controllers]

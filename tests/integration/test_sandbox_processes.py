@@ -14,10 +14,10 @@ import psutil
 import pytest
 from confluent_kafka.admin import AdminClient, NewTopic  # type: ignore[attr-defined]
 
-from ktui._adapters.sandbox.cluster import Sandbox
-from ktui._adapters.sandbox.errors import SandboxError
-from ktui._adapters.sandbox.nodes import processes
-from ktui._adapters.sandbox.spec import NodeState, SandboxMode, SandboxSpec
+from ktui.adapters.sandbox.cluster import Sandbox
+from ktui.adapters.sandbox.errors import SandboxError
+from ktui.adapters.sandbox.nodes import processes
+from ktui.adapters.sandbox.spec import NodeState, SandboxMode, SandboxSpec
 from tests.integration.sandbox_command import WAIT_S, environment, ktui_sandbox, wait_for
 from tests.support.programs.terminal import Terminal, ktui
 
@@ -29,8 +29,8 @@ KINDS: Final = [
 OWNER: Final = """
 import sys
 from pathlib import Path
-from ktui._adapters.sandbox.cluster import Sandbox
-from ktui._adapters.sandbox.spec import SandboxMode, SandboxSpec
+from ktui.adapters.sandbox.cluster import Sandbox
+from ktui.adapters.sandbox.spec import SandboxMode, SandboxSpec
 spec = SandboxSpec(SandboxMode(sys.argv[1]), Path(sys.argv[2]), brokers=1, controllers=1)
 Sandbox(spec, is_guarded=True).up()
 print("up", flush=True)

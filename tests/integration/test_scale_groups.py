@@ -15,8 +15,8 @@ from confluent_kafka.admin import AdminClient
 from kio.index import load_request_schema
 from kio.serial import entity_reader
 
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._tui.views.overview.group_panel import MAX_POLLED_GROUPS
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.tui.views.overview.group_panel import MAX_POLLED_GROUPS
 from tests.integration.authorizers import KINDS
 from tests.integration.single_node import SingleNode, single_node
 from tests.support.clients.independent import Librdkafka, wait_until

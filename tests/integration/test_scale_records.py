@@ -7,7 +7,7 @@ import time
 
 import pytest
 
-from ktui._adapters.sandbox.spec import SandboxMode, SandboxSpec
+from ktui.adapters.sandbox.spec import SandboxMode, SandboxSpec
 from tests.integration.backups import create, producer
 from tests.integration.real import Real
 from tests.support.clients.steady_producer import SteadyProducers

@@ -7,8 +7,8 @@ import json
 import pytest
 from confluent_kafka.admin import AdminClient, NewTopic
 
-from ktui._adapters.sandbox import launch
-from ktui._adapters.sandbox.spec import Role, SandboxMode, SandboxSpec
+from ktui.adapters.sandbox import launch
+from ktui.adapters.sandbox.spec import Role, SandboxMode, SandboxSpec
 from tests.integration.upgrading import findings, running
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.measured_runs import measure

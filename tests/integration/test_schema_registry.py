@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 
-from ktui._adapters.sandbox.cluster import Sandbox
+from ktui.adapters.sandbox.cluster import Sandbox
 from tests.adapters.records.decoding.avro_samples import avro, framed
 from tests.integration.apicurio import Apicurio, apicurio
 from tests.integration.ktui_process import run

@@ -11,8 +11,8 @@ from typing import Final
 
 import pytest
 
-from ktui._adapters.records.partitioning.partitioners import partition_for_key
-from ktui._adapters.sandbox.cluster import Sandbox
+from ktui.adapters.records.partitioning.partitioners import partition_for_key
+from ktui.adapters.sandbox.cluster import Sandbox
 from tests.integration.ktui_process import begin, run
 from tests.integration.produced_topics import read_topic
 from tests.support.patience import SERVER_PATIENCE_S

@@ -7,16 +7,16 @@ from collections.abc import Iterator
 
 import pytest
 
-from ktui._adapters.client.connections.lane import Lane
-from ktui._adapters.client.requests.metadata.request import fetch_metadata
-from ktui._adapters.common.errors import ConnectionLostError, ConnectStep
-from ktui._adapters.sandbox.artifacts.downloads import class_path
-from ktui._adapters.sandbox.artifacts.java import find_java
-from ktui._adapters.sandbox.launch import Runtime
-from ktui._adapters.sandbox.locked_jars import RELEASES
-from ktui._adapters.sandbox.nodes.ports import claim_ports
-from ktui._adapters.sandbox.properties import properties_text
-from ktui._adapters.sandbox.spec import SandboxMode
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.requests.metadata.request import fetch_metadata
+from ktui.adapters.common.errors import ConnectionLostError, ConnectStep
+from ktui.adapters.sandbox.artifacts.downloads import class_path
+from ktui.adapters.sandbox.artifacts.java import find_java
+from ktui.adapters.sandbox.launch import Runtime
+from ktui.adapters.sandbox.locked_jars import RELEASES
+from ktui.adapters.sandbox.nodes.ports import claim_ports
+from ktui.adapters.sandbox.properties import properties_text
+from ktui.adapters.sandbox.spec import SandboxMode
 from tests.integration.security_node import (
     ALICE,
     CERTIFICATES,

@@ -16,11 +16,11 @@ from uuid import uuid4
 import pytest
 from confluent_kafka import Producer
 
-from ktui._adapters.client.connections.lane import Lane
-from ktui._adapters.live.connect import LiveCluster
-from ktui._adapters.live.state_publisher import ClusterState
-from ktui._adapters.sandbox.listeners import ADMIN
-from ktui._adapters.sandbox.security.secured_files import unsecured_token
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.live.connect import LiveCluster
+from ktui.adapters.live.state_publisher import ClusterState
+from ktui.adapters.sandbox.listeners import ADMIN
+from ktui.adapters.sandbox.security.secured_files import unsecured_token
 from tests.integration.connection_checks import check_main_features
 from tests.integration.secured import PLAINTEXT, Secured
 from tests.support.clients.independent import wait_until

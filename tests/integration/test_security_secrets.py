@@ -17,7 +17,7 @@ from uuid import uuid4
 
 import pytest
 
-from ktui._adapters.recordings.frames import (
+from ktui.adapters.recordings.frames import (
     FILE_HEADER_BYTES,
     FRAME_HEADER_BYTES,
     FrameKind,
@@ -43,7 +43,7 @@ TUNNEL = f"{RELAY} --proxy-auth ann:{MARK}-tunnel {MARK}-argument"
 FAILING_TUNNEL = f"sh -c 'echo \"$*\" >&2; exit 1' - --token={MARK}-tunnel {{host}} {{port}}"
 WATCH_WITHOUT_PENDING_PERIODS = """
 import runpy
-from ktui._adapters.alerts import causes
+from ktui.adapters.alerts import causes
 causes.PENDING_PERIODS_S.update(dict.fromkeys(causes.PENDING_PERIODS_S, 0))
 causes.BLIND_PENDING_S = 0
 runpy.run_module("ktui", run_name="__main__")

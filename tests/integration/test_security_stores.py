@@ -9,17 +9,17 @@ from pathlib import Path
 
 import pytest
 
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.errors import ConnectStep
-from ktui._adapters.live.diagnostics import CONTROLLER, check_connection
-from ktui._adapters.sandbox.artifacts.downloads import class_path
-from ktui._adapters.sandbox.artifacts.java import find_java
-from ktui._adapters.sandbox.launch import Runtime
-from ktui._adapters.sandbox.locked_jars import RELEASES
-from ktui._adapters.sandbox.nodes.ports import claim_ports
-from ktui._adapters.sandbox.properties import properties_text
-from ktui._adapters.sandbox.spec import HOST, SandboxMode
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import ConnectStep
+from ktui.adapters.live.diagnostics import CONTROLLER, check_connection
+from ktui.adapters.sandbox.artifacts.downloads import class_path
+from ktui.adapters.sandbox.artifacts.java import find_java
+from ktui.adapters.sandbox.launch import Runtime
+from ktui.adapters.sandbox.locked_jars import RELEASES
+from ktui.adapters.sandbox.nodes.ports import claim_ports
+from ktui.adapters.sandbox.properties import properties_text
+from ktui.adapters.sandbox.spec import HOST, SandboxMode
 from tests.integration import secured_zookeeper as zookeeper
 from tests.integration.security_node import (
     Node,

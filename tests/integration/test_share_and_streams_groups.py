@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 from confluent_kafka import TopicPartition
 
-from ktui._adapters.sandbox.spec import SandboxMode
+from ktui.adapters.sandbox.spec import SandboxMode
 from tests.integration.group_protocol import id_of, port
 from tests.integration.real import WITHIN_S, Real
 from tests.integration.single_node import single_node

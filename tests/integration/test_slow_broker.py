@@ -19,10 +19,10 @@ from urllib.parse import urlsplit
 import pytest
 from confluent_kafka import Consumer, Producer, TopicPartition
 
-from ktui._adapters.latency.model import BrokerLatency, Doubt
-from ktui._adapters.problems.model import ProblemKind
-from ktui._adapters.sandbox.spec import FaultAction, MetricsAgent, NodeState, SandboxMode, SandboxSpec
-from ktui._tui.cli.metrics_option import with_metrics
+from ktui.adapters.latency.model import BrokerLatency, Doubt
+from ktui.adapters.problems.model import ProblemKind
+from ktui.adapters.sandbox.spec import FaultAction, MetricsAgent, NodeState, SandboxMode, SandboxSpec
+from ktui.tui.cli.metrics_option import with_metrics
 from tests.integration.conftest import heal
 from tests.integration.real import Real
 from tests.support.clients.independent import wait_until

@@ -7,12 +7,12 @@ from uuid import uuid4
 
 import pytest
 
-from ktui._adapters.cluster.health import PartitionClass, unhealthy_partitions
-from ktui._adapters.cluster.model import BrokerState, ClusterSnapshot, Mode
-from ktui._adapters.cluster.partitions import partitions
-from ktui._adapters.cluster.problems.controllers import check_controllers
-from ktui._adapters.sandbox.cluster import Sandbox
-from ktui._adapters.sandbox.spec import FaultAction
+from ktui.adapters.cluster.health import PartitionClass, unhealthy_partitions
+from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, Mode
+from ktui.adapters.cluster.partitions import partitions
+from ktui.adapters.cluster.problems.controllers import check_controllers
+from ktui.adapters.sandbox.cluster import Sandbox
+from ktui.adapters.sandbox.spec import FaultAction
 from tests.support.clients.independent import (
     Librdkafka,
     ObservedCluster,

@@ -6,8 +6,8 @@ from pathlib import Path
 
 import pytest
 
-from ktui._adapters.sandbox.cluster import Sandbox
-from ktui._adapters.sandbox.spec import FaultAction
+from ktui.adapters.sandbox.cluster import Sandbox
+from ktui.adapters.sandbox.spec import FaultAction
 from tests.integration.real import Real
 from tests.support.clients.independent import wait_until
 from tests.support.patience import SERVER_PATIENCE_S

@@ -7,11 +7,11 @@ from dataclasses import replace
 
 import pytest
 
-from ktui._adapters.records.filters.parser import parse_filter
-from ktui._adapters.records.tail_snapshot import StopReason, TailState
-from ktui._adapters.records.tail_spec import TailSpec
-from ktui._adapters.records.tail_start import EARLIEST, LastRecords, Offset
-from ktui._adapters.sandbox.cluster import Sandbox
+from ktui.adapters.records.filters.parser import parse_filter
+from ktui.adapters.records.tail_snapshot import StopReason, TailState
+from ktui.adapters.records.tail_spec import TailSpec
+from ktui.adapters.records.tail_start import EARLIEST, LastRecords, Offset
+from ktui.adapters.sandbox.cluster import Sandbox
 from tests.integration.sample_records import write_varied_records
 from tests.support.tails import TrackingProducer, Watched, as_sent, assert_same, read, whole
 

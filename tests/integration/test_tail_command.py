@@ -17,7 +17,7 @@ from typing import Any
 import psutil
 import pytest
 
-from ktui._adapters.sandbox.cluster import Sandbox
+from ktui.adapters.sandbox.cluster import Sandbox
 from tests.adapters.records.decoding.avro_samples import avro, framed
 from tests.adapters.records.decoding.stub_registry import StubRegistry
 from tests.integration.ktui_process import begin, environment, run, tail

@@ -10,13 +10,13 @@ import pytest
 from confluent_kafka import ConsumerGroupTopicPartitions, KafkaException, Producer, TopicPartition
 from confluent_kafka.admin import AdminClient
 
-from ktui._adapters.records.filters.filter import Filter
-from ktui._adapters.records.filters.parser import parse_filter
-from ktui._adapters.records.tail_snapshot import StopReason, TailSnapshot, TailState
-from ktui._adapters.records.tail_spec import Isolation, TailSpec
-from ktui._adapters.records.tail_start import EARLIEST, LastRecords, Offset, Since
-from ktui._adapters.sandbox.cluster import Sandbox
-from ktui._adapters.sandbox.spec import FaultAction
+from ktui.adapters.records.filters.filter import Filter
+from ktui.adapters.records.filters.parser import parse_filter
+from ktui.adapters.records.tail_snapshot import StopReason, TailSnapshot, TailState
+from ktui.adapters.records.tail_spec import Isolation, TailSpec
+from ktui.adapters.records.tail_start import EARLIEST, LastRecords, Offset, Since
+from ktui.adapters.sandbox.cluster import Sandbox
+from ktui.adapters.sandbox.spec import FaultAction
 from tests.support.clients.independent import Librdkafka, wait_until
 from tests.support.tails import TrackingProducer, Watched, as_sent, assert_same, read, whole
 

@@ -10,9 +10,9 @@ from typing import Final
 
 import pytest
 
-from ktui._adapters.sandbox.artifacts.downloads import ensure_jars
-from ktui._adapters.sandbox.cluster import Sandbox
-from ktui._adapters.sandbox.locked_jars import locked_jars
+from ktui.adapters.sandbox.artifacts.downloads import ensure_jars
+from ktui.adapters.sandbox.cluster import Sandbox
+from ktui.adapters.sandbox.locked_jars import locked_jars
 from tests.integration.ktui_process import ROOT, run
 from tests.support.programs.kafka_java import STREAMS
 

@@ -9,17 +9,17 @@ from typing import Final
 
 import pytest
 
-from ktui._adapters.records.filters.conditions import KeyIs
-from ktui._adapters.records.filters.filter import Filter
-from ktui._adapters.records.tail_snapshot import TailState
-from ktui._adapters.records.tail_spec import TailSpec
-from ktui._adapters.records.tail_start import EARLIEST
-from ktui._adapters.sandbox.artifacts.downloads import class_path
-from ktui._adapters.sandbox.artifacts.java import find_java
-from ktui._adapters.sandbox.cluster import Sandbox
-from ktui._adapters.sandbox.launch import Runtime, java_command, server_environment
-from ktui._adapters.sandbox.locked_jars import RELEASES
-from ktui._adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSpec
+from ktui.adapters.records.filters.conditions import KeyIs
+from ktui.adapters.records.filters.filter import Filter
+from ktui.adapters.records.tail_snapshot import TailState
+from ktui.adapters.records.tail_spec import TailSpec
+from ktui.adapters.records.tail_start import EARLIEST
+from ktui.adapters.sandbox.artifacts.downloads import class_path
+from ktui.adapters.sandbox.artifacts.java import find_java
+from ktui.adapters.sandbox.cluster import Sandbox
+from ktui.adapters.sandbox.launch import Runtime, java_command, server_environment
+from ktui.adapters.sandbox.locked_jars import RELEASES
+from ktui.adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSpec
 from tests.support.clients.independent import Librdkafka, wait_until
 from tests.support.clusters.factory import running_sandbox
 from tests.support.tails import TrackingProducer, Watched, as_sent, assert_same, read, whole

@@ -9,14 +9,14 @@ from typing import Any
 import pytest
 from confluent_kafka.admin import AdminClient, NewPartitions  # type: ignore[attr-defined]
 
-from ktui._adapters.records.filters.conditions import KeyIs
-from ktui._adapters.records.filters.filter import Filter
-from ktui._adapters.records.filters.parser import parse_filter
-from ktui._adapters.records.partitioning.partitioners import partition_for_key
-from ktui._adapters.records.tail_snapshot import TailState
-from ktui._adapters.records.tail_spec import TailSpec
-from ktui._adapters.records.tail_start import EARLIEST
-from ktui._adapters.sandbox.cluster import Sandbox
+from ktui.adapters.records.filters.conditions import KeyIs
+from ktui.adapters.records.filters.filter import Filter
+from ktui.adapters.records.filters.parser import parse_filter
+from ktui.adapters.records.partitioning.partitioners import partition_for_key
+from ktui.adapters.records.tail_snapshot import TailState
+from ktui.adapters.records.tail_spec import TailSpec
+from ktui.adapters.records.tail_start import EARLIEST
+from ktui.adapters.sandbox.cluster import Sandbox
 from tests.support.clients.independent import Librdkafka
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.tails import Sent, TrackingProducer, Watched, as_sent, assert_same, read, whole

@@ -13,12 +13,12 @@ from uuid import uuid4
 
 import pytest
 
-from ktui._adapters.records.filters.parser import parse_filter
-from ktui._adapters.records.tail_snapshot import StopReason
-from ktui._adapters.records.tail_spec import TailSpec
-from ktui._adapters.records.tail_start import EARLIEST
-from ktui._adapters.sandbox.cluster import Sandbox
-from ktui._adapters.sandbox.spec import FaultAction
+from ktui.adapters.records.filters.parser import parse_filter
+from ktui.adapters.records.tail_snapshot import StopReason
+from ktui.adapters.records.tail_spec import TailSpec
+from ktui.adapters.records.tail_start import EARLIEST
+from ktui.adapters.sandbox.cluster import Sandbox
+from ktui.adapters.sandbox.spec import FaultAction
 from tests.support.clients.independent import Librdkafka, wait_until
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.tails import TrackingProducer, Watched, assert_same

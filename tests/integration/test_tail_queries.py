@@ -18,14 +18,14 @@ from typing import Any, Final
 
 import pytest
 
-from ktui._adapters.live.broker_lookup import create_broker_lookup
-from ktui._adapters.records.decoding.decoder import Decoder
-from ktui._adapters.records.queries.live import LiveQuery
-from ktui._adapters.records.tail_snapshot import TailSnapshot, TailState
-from ktui._adapters.records.tail_spec import TailSpec
-from ktui._adapters.records.tail_start import EARLIEST
-from ktui._adapters.sandbox.cluster import Sandbox
-from ktui._tui.views.tail.queries import counting_by
+from ktui.adapters.live.broker_lookup import create_broker_lookup
+from ktui.adapters.records.decoding.decoder import Decoder
+from ktui.adapters.records.queries.live import LiveQuery
+from ktui.adapters.records.tail_snapshot import TailSnapshot, TailState
+from ktui.adapters.records.tail_spec import TailSpec
+from ktui.adapters.records.tail_start import EARLIEST
+from ktui.adapters.sandbox.cluster import Sandbox
+from ktui.tui.views.tail.queries import counting_by
 from tests.integration.ktui_process import run
 from tests.support.clients.independent import wait_until
 from tests.support.live import target

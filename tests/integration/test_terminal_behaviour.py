@@ -11,8 +11,8 @@ from typing import Final
 
 import pytest
 
-from ktui._adapters.sandbox.cluster import Sandbox
-from ktui._adapters.sandbox.spec import FaultAction
+from ktui.adapters.sandbox.cluster import Sandbox
+from ktui.adapters.sandbox.spec import FaultAction
 from tests.integration.live_console import SCREENS, console_command, live, wait_for_title
 from tests.support.clients.independent import wait_until
 from tests.support.network import non_kafka_servers
@@ -96,7 +96,7 @@ def test_hung_dns_lookup_does_not_block_the_console() -> None:
         "def silent(*a, flags=0, **k):\n"
         "    return ask(*a, flags=flags, **k) if flags & socket.AI_NUMERICHOST else time.sleep(600)\n"
         "socket.getaddrinfo = silent; sys.argv = ['ktui', '-b', 'broker.example:9092', '--timeout', '3']\n"
-        "from ktui._tui.cli import main; main()"
+        "from ktui.tui.cli import main; main()"
     )
     with Terminal([sys.executable, "-c", program], columns=80, rows=24, keeps_bytes=True) as terminal:
         terminal.wait_for("connecting…")

@@ -20,17 +20,17 @@ import pytest
 from confluent_kafka import OFFSET_BEGINNING, Consumer, KafkaError, Producer, TopicPartition
 from confluent_kafka.admin import AdminClient
 
-from ktui._adapters.backups.backup import BackupOptions, back_up_topic
-from ktui._adapters.changes.groups.reset_change import ResetOffsets, ResetTarget
-from ktui._adapters.changes.operations.delete_records import DeleteRecords
-from ktui._adapters.client.client import KafkaClient
-from ktui._adapters.common.errors import AdapterError, NothingToDoError
-from ktui._adapters.groups.history.past_ends import PastEnds
-from ktui._adapters.live.oneshot import open_cluster
-from ktui._adapters.rates.past.history import TrafficHistory, TrafficQuery
-from ktui._adapters.review.facts import TopicFacts
-from ktui._adapters.review.offsets import OffsetReader
-from ktui._adapters.sandbox.spec import SandboxMode, SandboxSpec
+from ktui.adapters.backups.backup import BackupOptions, back_up_topic
+from ktui.adapters.changes.groups.reset_change import ResetOffsets, ResetTarget
+from ktui.adapters.changes.operations.delete_records import DeleteRecords
+from ktui.adapters.client.client import KafkaClient
+from ktui.adapters.common.errors import AdapterError, NothingToDoError
+from ktui.adapters.groups.history.past_ends import PastEnds
+from ktui.adapters.live.oneshot import open_cluster
+from ktui.adapters.rates.past.history import TrafficHistory, TrafficQuery
+from ktui.adapters.review.facts import TopicFacts
+from ktui.adapters.review.offsets import OffsetReader
+from ktui.adapters.sandbox.spec import SandboxMode, SandboxSpec
 from tests.integration.real import Real
 from tests.support.clients.independent import wait_until
 from tests.support.clusters.factory import running_sandbox

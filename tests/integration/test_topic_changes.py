@@ -12,16 +12,16 @@ from pathlib import Path
 
 import pytest
 
-from ktui._adapters.changes.executor import ChangeExecutor, ChangePaths
-from ktui._adapters.changes.kafka_admin import BrokerAdmin
-from ktui._adapters.changes.plan import OutcomeState
-from ktui._adapters.changes.topic_spec import CreateTopic, DeleteTopic
-from ktui._adapters.changes.topics.definition import load_definition
-from ktui._adapters.changes.waiting import WaitPolicy, wait_for_deletion
-from ktui._adapters.common.errors import RequestError
-from ktui._adapters.live.oneshot import open_cluster
-from ktui._adapters.sandbox.cluster import Sandbox
-from ktui._adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSpec
+from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
+from ktui.adapters.changes.plan import OutcomeState
+from ktui.adapters.changes.topic_spec import CreateTopic, DeleteTopic
+from ktui.adapters.changes.topics.definition import load_definition
+from ktui.adapters.changes.waiting import WaitPolicy, wait_for_deletion
+from ktui.adapters.common.errors import RequestError
+from ktui.adapters.live.oneshot import open_cluster
+from ktui.adapters.sandbox.cluster import Sandbox
+from ktui.adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSpec
 from tests.integration.topic_checks import try_create_topic
 from tests.support.clients.independent import Librdkafka, wait_until
 from tests.support.clusters.factory import running_sandbox

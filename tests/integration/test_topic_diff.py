@@ -16,7 +16,7 @@ from confluent_kafka.admin import (  # type: ignore[attr-defined]
     ResourceType,
 )
 
-from ktui._adapters.sandbox.spec import SandboxMode
+from ktui.adapters.sandbox.spec import SandboxMode
 from tests.support.clients.independent import wait_until
 from tests.support.clusters.mirror_maker import TwoProfiles, one_broker
 from tests.support.patience import SERVER_PATIENCE_S

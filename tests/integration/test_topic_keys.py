@@ -14,7 +14,7 @@ import pytest
 from confluent_kafka import TopicPartition
 from confluent_kafka.admin import AdminClient
 
-from ktui._adapters.sandbox.cluster import Sandbox
+from ktui.adapters.sandbox.cluster import Sandbox
 from tests.integration.real import Real
 from tests.support.clients.independent import wait_until
 from tests.support.patience import SERVER_PATIENCE_S

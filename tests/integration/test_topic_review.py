@@ -24,7 +24,7 @@ from confluent_kafka.admin import (  # type: ignore[attr-defined]
     ResourceType,
 )
 
-from ktui._adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSpec
+from ktui.adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSpec
 from tests.integration.authorizers import AUTHORIZERS, CLUSTER
 from tests.integration.real import Real
 from tests.integration.review_helpers import DAY_S, HOUR_S, Json, Writer, findings

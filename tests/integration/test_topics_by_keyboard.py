@@ -11,8 +11,8 @@ from uuid import uuid4
 import pytest
 from confluent_kafka import Consumer
 
-from ktui._adapters.sandbox.cluster import Sandbox
-from ktui._adapters.sandbox.spec import SandboxMode, SandboxSpec
+from ktui.adapters.sandbox.cluster import Sandbox
+from ktui.adapters.sandbox.spec import SandboxMode, SandboxSpec
 from tests.integration.command_bar import type_into_bar
 from tests.support.clients.independent import Librdkafka, wait_until
 from tests.support.clusters.factory import running_sandbox

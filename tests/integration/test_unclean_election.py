@@ -11,12 +11,12 @@ import pytest
 from confluent_kafka import ElectionType, TopicPartition
 from confluent_kafka.admin import AdminClient
 
-from ktui._adapters.cluster.model import ClusterSnapshot
-from ktui._adapters.cluster.partitions import Partition, partition_at
-from ktui._adapters.sandbox.cluster import Sandbox
-from ktui._adapters.sandbox.spec import FaultAction
-from ktui._adapters.timeline.kinds import LEADER_KINDS
-from ktui._tui.cells.partition_cells import BrokerStates, describe_cause
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.cluster.partitions import Partition, partition_at
+from ktui.adapters.sandbox.cluster import Sandbox
+from ktui.adapters.sandbox.spec import FaultAction
+from ktui.adapters.timeline.kinds import LEADER_KINDS
+from ktui.tui.cells.partition_cells import BrokerStates, describe_cause
 from tests.integration.real import Real
 from tests.integration.watching import row
 from tests.support.live import Live, is_fully_loaded, target

@@ -13,20 +13,20 @@ from uuid import uuid4
 import pytest
 from confluent_kafka import TopicPartition
 
-from ktui._adapters.changes.change import Change
-from ktui._adapters.changes.operations.alter_configs import build_config_change
-from ktui._adapters.changes.operations.create_acls import CreateAcls
-from ktui._adapters.changes.operations.create_connector import CreateConnector
-from ktui._adapters.changes.operations.set_connector_offsets import SetConnectorOffsets
-from ktui._adapters.changes.operations.set_quota import SetQuota
-from ktui._adapters.changes.operations.set_user import SetUser
-from ktui._adapters.changes.topic_spec import CreateTopic
-from ktui._adapters.changes.topics.configs import ConfigOwner
-from ktui._adapters.common.secret import Secret
-from ktui._adapters.common.web_address import parse_web_address
-from ktui._adapters.connectors.offsets import parse_offsets
-from ktui._adapters.connectors.worker import ConnectWorker
-from ktui._adapters.sandbox.spec import SandboxMode, SandboxSpec
+from ktui.adapters.changes.change import Change
+from ktui.adapters.changes.operations.alter_configs import build_config_change
+from ktui.adapters.changes.operations.create_acls import CreateAcls
+from ktui.adapters.changes.operations.create_connector import CreateConnector
+from ktui.adapters.changes.operations.set_connector_offsets import SetConnectorOffsets
+from ktui.adapters.changes.operations.set_quota import SetQuota
+from ktui.adapters.changes.operations.set_user import SetUser
+from ktui.adapters.changes.topic_spec import CreateTopic
+from ktui.adapters.changes.topics.configs import ConfigOwner
+from ktui.adapters.common.secret import Secret
+from ktui.adapters.common.web_address import parse_web_address
+from ktui.adapters.connectors.offsets import parse_offsets
+from ktui.adapters.connectors.worker import ConnectWorker
+from ktui.adapters.sandbox.spec import SandboxMode, SandboxSpec
 from tests.adapters.changes.in_memory_groups import READ
 from tests.integration.connect_worker import WithConnect
 from tests.integration.real import Real

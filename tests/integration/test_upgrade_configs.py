@@ -12,9 +12,9 @@ from typing import Any
 
 import pytest
 
-from ktui._adapters.client.requests.config_values import ConfigSynonym, ConfigValue, decode_config_source
-from ktui._adapters.upgrades.findings import FindingSeverity
-from ktui._adapters.upgrades.route import Step
+from ktui.adapters.client.requests.config_values import ConfigSynonym, ConfigValue, decode_config_source
+from ktui.adapters.upgrades.findings import FindingSeverity
+from ktui.adapters.upgrades.route import Step
 from tests.adapters.upgrades.builders import facts, node, report
 from tests.support.kafka_config import MINIMAL_FILES, edge_settings, probe
 

@@ -20,16 +20,16 @@ import pytest
 from confluent_kafka.admin import AdminClient, NewTopic
 from kazoo.client import KazooClient
 
-from ktui._adapters.live.oneshot import open_cluster
-from ktui._adapters.sandbox.errors import NodeFailedError
-from ktui._adapters.sandbox.launch import Runtime, java_command
-from ktui._adapters.sandbox.layout import config_file, controller_servers, node_data_dir, role_addresses
-from ktui._adapters.sandbox.properties import properties_text
-from ktui._adapters.sandbox.spec import HOST, FaultAction, Role, SandboxMode, SandboxSpec
-from ktui._adapters.sandbox.state import Node, SandboxState
-from ktui._adapters.upgrades.check import UpgradeCheck
-from ktui._adapters.upgrades.levels import BRIDGE
-from ktui._adapters.upgrades.nodes import NodeReader
+from ktui.adapters.live.oneshot import open_cluster
+from ktui.adapters.sandbox.errors import NodeFailedError
+from ktui.adapters.sandbox.launch import Runtime, java_command
+from ktui.adapters.sandbox.layout import config_file, controller_servers, node_data_dir, role_addresses
+from ktui.adapters.sandbox.properties import properties_text
+from ktui.adapters.sandbox.spec import HOST, FaultAction, Role, SandboxMode, SandboxSpec
+from ktui.adapters.sandbox.state import Node, SandboxState
+from ktui.adapters.upgrades.check import UpgradeCheck
+from ktui.adapters.upgrades.levels import BRIDGE
+from ktui.adapters.upgrades.nodes import NodeReader
 from tests.integration.conftest import SharedSandboxes
 from tests.integration.upgrading import Upgrading, findings, running
 from tests.support.clients.independent import wait_until
@@ -87,8 +87,8 @@ def guided(
     sandboxes: SharedSandboxes, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> Iterator[Upgrading]:
     sandboxes.stop()
-    monkeypatch.setattr("ktui._adapters.sandbox.storage.server_properties", guide_properties)
-    monkeypatch.setattr("ktui._adapters.sandbox.cluster.format_migrating_controller", format_standalone)
+    monkeypatch.setattr("ktui.adapters.sandbox.storage.server_properties", guide_properties)
+    monkeypatch.setattr("ktui.adapters.sandbox.cluster.format_migrating_controller", format_standalone)
     spec = SandboxSpec(
         SandboxMode.ZOOKEEPER, tmp_path / "kafka", 1, broker_properties={"num.partitions": "3"}
     )

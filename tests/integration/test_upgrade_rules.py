@@ -13,12 +13,12 @@ from pathlib import Path
 import pytest
 from confluent_kafka.admin import AdminClient, NewTopic
 
-from ktui._adapters.client.client import KafkaClient
-from ktui._adapters.client.connections.codec import ApiKey, exchange
-from ktui._adapters.client.connections.pool import BrokerPool
-from ktui._adapters.common.addresses import parse_addresses
-from ktui._adapters.sandbox.errors import NodeFailedError
-from ktui._adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSpec
+from ktui.adapters.client.client import KafkaClient
+from ktui.adapters.client.connections.codec import ApiKey, exchange
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.common.addresses import parse_addresses
+from ktui.adapters.sandbox.errors import NodeFailedError
+from ktui.adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSpec
 from tests.integration.conftest import SharedSandboxes
 from tests.integration.upgrading import Upgrading, findings, running
 from tests.support.clients.independent import Librdkafka, becomes_true, wait_until

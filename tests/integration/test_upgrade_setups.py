@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from ktui._adapters.sandbox.spec import SandboxMode, SandboxSecurity, SandboxSpec
+from ktui.adapters.sandbox.spec import SandboxMode, SandboxSecurity, SandboxSpec
 from tests.integration.conftest import SharedSandboxes
 from tests.integration.upgrading import findings, running
 

@@ -11,11 +11,11 @@ from uuid import uuid4
 import pytest
 from confluent_kafka import Consumer, Producer, TopicPartition
 
-from ktui._adapters.sandbox.artifacts.downloads import class_path
-from ktui._adapters.sandbox.errors import SandboxError
-from ktui._adapters.sandbox.locked_jars import release_name
-from ktui._adapters.sandbox.releases import VERSIONS
-from ktui._adapters.sandbox.spec import FaultAction, SandboxSpec
+from ktui.adapters.sandbox.artifacts.downloads import class_path
+from ktui.adapters.sandbox.errors import SandboxError
+from ktui.adapters.sandbox.locked_jars import release_name
+from ktui.adapters.sandbox.releases import VERSIONS
+from ktui.adapters.sandbox.spec import FaultAction, SandboxSpec
 from tests.integration.authorizers import AUTHORIZERS
 from tests.integration.real import WITHIN_S, Real
 from tests.support.clients.independent import wait_until

@@ -18,13 +18,13 @@ import psutil
 import pytest
 from confluent_kafka import Consumer, TopicPartition
 
-from ktui._adapters.sandbox.cluster import Sandbox
-from ktui._adapters.sandbox.security.authority import CertificateAuthority, CertificateSpec
-from ktui._adapters.sandbox.spec import SandboxMode
-from ktui._tui.actions.screens import SCREENS
-from ktui._tui.resources import topics
-from ktui._tui.resources.brokers import BROKER
-from ktui._tui.resources.groups import GROUP as GROUP_NAME
+from ktui.adapters.sandbox.cluster import Sandbox
+from ktui.adapters.sandbox.security.authority import CertificateAuthority, CertificateSpec
+from ktui.adapters.sandbox.spec import SandboxMode
+from ktui.tui.actions.screens import SCREENS
+from ktui.tui.resources import topics
+from ktui.tui.resources.brokers import BROKER
+from ktui.tui.resources.groups import GROUP as GROUP_NAME
 from tests.integration.command_bar import type_into_bar
 from tests.integration.single_node import SingleNode, single_node
 from tests.support.clients.independent import Librdkafka, wait_until

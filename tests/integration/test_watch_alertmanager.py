@@ -9,13 +9,13 @@ from pathlib import Path
 
 import pytest
 
-from ktui._adapters.alerts import sender
-from ktui._adapters.alerts.model import Sighting
-from ktui._adapters.alerts.receivers import WebReceiver
-from ktui._adapters.alerts.sender import AlertSender
-from ktui._adapters.alerts.tracker import AlertTracker
-from ktui._adapters.common.secret import Secret
-from ktui._adapters.problems.model import Severity
+from ktui.adapters.alerts import sender
+from ktui.adapters.alerts.model import Sighting
+from ktui.adapters.alerts.receivers import WebReceiver
+from ktui.adapters.alerts.sender import AlertSender
+from ktui.adapters.alerts.tracker import AlertTracker
+from ktui.adapters.common.secret import Secret
+from ktui.adapters.problems.model import Severity
 from tests.support.clients.independent import wait_until
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.prometheus import alertmanager_with

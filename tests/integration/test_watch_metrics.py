@@ -15,15 +15,15 @@ import pytest
 from confluent_kafka import TopicPartition
 from confluent_kafka.admin import AdminClient
 
-from ktui._adapters.recordings.directories.files import list_recordings
-from ktui._adapters.recordings.directories.locations import cluster_directory
-from ktui._adapters.recordings.recording import Recording
-from ktui._adapters.sandbox.artifacts.downloads import class_path
-from ktui._adapters.sandbox.artifacts.java import find_java
-from ktui._adapters.sandbox.cluster import Sandbox
-from ktui._adapters.sandbox.launch import Runtime, java_command, server_environment
-from ktui._adapters.sandbox.locked_jars import release_name
-from ktui._adapters.sandbox.spec import FaultAction, SandboxMode
+from ktui.adapters.recordings.directories.files import list_recordings
+from ktui.adapters.recordings.directories.locations import cluster_directory
+from ktui.adapters.recordings.recording import Recording
+from ktui.adapters.sandbox.artifacts.downloads import class_path
+from ktui.adapters.sandbox.artifacts.java import find_java
+from ktui.adapters.sandbox.cluster import Sandbox
+from ktui.adapters.sandbox.launch import Runtime, java_command, server_environment
+from ktui.adapters.sandbox.locked_jars import release_name
+from ktui.adapters.sandbox.spec import FaultAction, SandboxMode
 from tests.integration.offset_commits import commit
 from tests.integration.offset_tool import WITH_TOOL
 from tests.integration.real import Real

@@ -22,16 +22,16 @@ from confluent_kafka import Consumer, ConsumerGroupTopicPartitions, Producer, To
 from confluent_kafka.admin import AclBindingFilter, AclOperation, AclPermissionType, AdminClient, ResourceType
 from confluent_kafka.admin import ResourcePatternType as Pattern
 
-from ktui._adapters.changes.executor import ChangeExecutor, ChangePaths
-from ktui._adapters.changes.kafka_admin import BrokerAdmin
-from ktui._adapters.changes.plan import ChangePlan
-from ktui._adapters.changes.registry import OPERATIONS_BY_NAME
-from ktui._adapters.changes.waiting import WaitPolicy
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.common.errors import AdapterError
-from ktui._adapters.live.oneshot import open_cluster
-from ktui._adapters.sandbox.cluster import Sandbox
-from ktui._adapters.sandbox.spec import HOST, SandboxMode, SandboxSpec
+from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
+from ktui.adapters.changes.plan import ChangePlan
+from ktui.adapters.changes.registry import OPERATIONS_BY_NAME
+from ktui.adapters.changes.waiting import WaitPolicy
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.live.oneshot import open_cluster
+from ktui.adapters.sandbox.cluster import Sandbox
+from ktui.adapters.sandbox.spec import HOST, SandboxMode, SandboxSpec
 from tests.adapters.changes.examples import EXAMPLES
 from tests.adapters.changes.in_memory_dead_letters import DLQ
 from tests.integration.keyboard_steps import go, has, submit_form

@@ -8,13 +8,13 @@ from dataclasses import replace
 import pytest
 from confluent_kafka.admin import AdminClient, ConfigResource, NewTopic
 
-from ktui._adapters.client.client import KafkaClient
-from ktui._adapters.client.connections.blocking.policy import Role
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.common.addresses import parse_addresses
-from ktui._adapters.live.broker_lookup import create_broker_lookup
-from ktui._adapters.sandbox.releases import VERSIONS
-from ktui._adapters.sandbox.spec import SandboxMode, SandboxSpec
+from ktui.adapters.client.client import KafkaClient
+from ktui.adapters.client.connections.blocking.policy import Role
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.addresses import parse_addresses
+from ktui.adapters.live.broker_lookup import create_broker_lookup
+from ktui.adapters.sandbox.releases import VERSIONS
+from ktui.adapters.sandbox.spec import SandboxMode, SandboxSpec
 from tests.integration.real import Real
 from tests.support.clients.independent import wait_until
 from tests.support.clusters.factory import running_sandbox

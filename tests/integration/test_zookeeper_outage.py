@@ -13,8 +13,8 @@ from typing import Final
 import pytest
 from confluent_kafka import KafkaError, Producer
 
-from ktui._adapters.sandbox.cluster import Sandbox
-from ktui._adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSpec
+from ktui.adapters.sandbox.cluster import Sandbox
+from ktui.adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSpec
 from tests.integration.sandbox_command import environment
 from tests.support.clients.independent import Librdkafka, wait_until
 from tests.support.clusters.broker_probe import BrokerProbe

@@ -11,7 +11,7 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 from confluent_kafka import KafkaError, Producer
 
-from ktui._adapters.sandbox.spec import HOST, FaultAction, SandboxMode, SandboxSpec
+from ktui.adapters.sandbox.spec import HOST, FaultAction, SandboxMode, SandboxSpec
 from tests.integration.secured_zookeeper import Server
 from tests.support.clients.independent import Librdkafka, wait_until
 from tests.support.clusters.factory import discard, new_sandbox

@@ -13,7 +13,7 @@ from uuid import uuid4
 import pytest
 from confluent_kafka import KafkaException
 
-from ktui._adapters.cluster.events import (
+from ktui.adapters.cluster.events import (
     BrokersChanged,
     ClusterEvent,
     ConfigsChanged,
@@ -23,12 +23,12 @@ from ktui._adapters.cluster.events import (
     TopicsReplaced,
     TopicState,
 )
-from ktui._adapters.cluster.partitions import partitions
-from ktui._adapters.sandbox.cluster import Sandbox
-from ktui._adapters.sandbox.spec import FaultAction
-from ktui._adapters.zookeeper.cluster_lookup import look_up_cluster
-from ktui._adapters.zookeeper.connection.ensemble import Ensemble, parse_ensemble
-from ktui._adapters.zookeeper.source import ZooKeeperSource
+from ktui.adapters.cluster.partitions import partitions
+from ktui.adapters.sandbox.cluster import Sandbox
+from ktui.adapters.sandbox.spec import FaultAction
+from ktui.adapters.zookeeper.cluster_lookup import look_up_cluster
+from ktui.adapters.zookeeper.connection.ensemble import Ensemble, parse_ensemble
+from ktui.adapters.zookeeper.source import ZooKeeperSource
 from tests.support.clients.independent import Librdkafka, ObservedPartition, PlainZooKeeper, wait_until
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.terminal import ktui
@@ -38,8 +38,8 @@ pytestmark = pytest.mark.zookeeper
 ZOOKEEPER = "zookeeper-1"
 RUN_AND_LOSE_ZOOKEEPER = """
 import asyncio, sys, time
-from ktui._adapters.zookeeper.connection.ensemble import parse_ensemble
-from ktui._adapters.zookeeper.source import ZooKeeperSource
+from ktui.adapters.zookeeper.connection.ensemble import parse_ensemble
+from ktui.adapters.zookeeper.source import ZooKeeperSource
 
 async def main():
     told = asyncio.Event()

@@ -14,7 +14,7 @@ from typing import Final, Self
 from cryptography.hazmat.primitives import hashes
 from cryptography.hazmat.primitives.asymmetric import padding, rsa
 
-from ktui._adapters.sandbox.listeners import ADMIN
+from ktui.adapters.sandbox.listeners import ADMIN
 
 AUDIENCE: Final = "kafka"
 VALID_ASSERTION: Final = "current-assertion"

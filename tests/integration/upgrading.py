@@ -11,8 +11,8 @@ from typing import Any
 
 from confluent_kafka.admin import AdminClient, ConfigResource, ResourceType  # type: ignore[attr-defined]
 
-from ktui._adapters.sandbox.cluster import Sandbox
-from ktui._adapters.sandbox.spec import SandboxSpec
+from ktui.adapters.sandbox.cluster import Sandbox
+from ktui.adapters.sandbox.spec import SandboxSpec
 from tests.integration.real import Real
 from tests.support.clients.independent import Librdkafka, retry_transient, wait_until
 from tests.support.clusters.factory import new_sandbox

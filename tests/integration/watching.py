@@ -9,12 +9,12 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any, Final
 
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.problems.model import Problem
-from ktui._adapters.problems.tracker import ProblemsSnapshot
-from ktui._adapters.sandbox.cluster import Sandbox
-from ktui._tui.problems.verdict import health_verdict
-from ktui._widgets.text.cells import Tone
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.problems.model import Problem
+from ktui.adapters.problems.tracker import ProblemsSnapshot
+from ktui.adapters.sandbox.cluster import Sandbox
+from ktui.tui.problems.verdict import health_verdict
+from ktui.widgets.text.cells import Tone
 from tests.integration.real import Real
 from tests.support.figures import Report
 from tests.support.live import Live, is_fully_loaded, target

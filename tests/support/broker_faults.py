@@ -7,9 +7,9 @@ from dataclasses import replace
 from itertools import permutations
 from typing import Final
 
-from ktui._adapters.cluster.model import BrokerState, ClusterSnapshot, QuorumReplica
-from ktui._adapters.cluster.topics import Topic, TopicSettings
-from ktui._adapters.problems.tracker import ProblemsSnapshot
+from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, QuorumReplica
+from ktui.adapters.cluster.topics import Topic, TopicSettings
+from ktui.adapters.problems.tracker import ProblemsSnapshot
 from tests.tui.builders import broker, kraft, partition, quorum, topic
 
 OLD_DISK: Final = "7kYVF1ThQ8KmkJ52hTLrLg"

@@ -7,7 +7,7 @@ import random
 from collections.abc import Callable
 from pathlib import Path
 
-from ktui._adapters.common.errors import AdapterError
+from ktui.adapters.common.errors import AdapterError
 
 MARKED = ("utf-8", "utf-8-sig", "utf-16")
 """Encodings that a reader can detect from the content."""

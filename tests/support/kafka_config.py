@@ -10,12 +10,12 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import Any
 
-from ktui._adapters.sandbox.artifacts.downloads import class_path
-from ktui._adapters.sandbox.artifacts.java import find_java
-from ktui._adapters.sandbox.launch import Runtime, java_command
-from ktui._adapters.sandbox.locked_jars import release_name
-from ktui._adapters.sandbox.releases import exact_version
-from ktui._adapters.sandbox.spec import SandboxMode
+from ktui.adapters.sandbox.artifacts.downloads import class_path
+from ktui.adapters.sandbox.artifacts.java import find_java
+from ktui.adapters.sandbox.launch import Runtime, java_command
+from ktui.adapters.sandbox.locked_jars import release_name
+from ktui.adapters.sandbox.releases import exact_version
+from ktui.adapters.sandbox.spec import SandboxMode
 
 _COMMON = {
     "controller.listener.names": "CONTROLLER",

@@ -12,7 +12,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Final
 
-from ktui._adapters.sandbox.artifacts.java import find_java
+from ktui.adapters.sandbox.artifacts.java import find_java
 
 STORES: Final = Path(__file__).parent / "certificates" / "stores"
 PASSWORD: Final = "store-secret"

@@ -8,13 +8,13 @@ from collections.abc import Callable
 from types import TracebackType
 from typing import Self
 
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.cluster.model import ClusterSnapshot
-from ktui._adapters.common.addresses import parse_addresses
-from ktui._adapters.live.feed import Feed
-from ktui._adapters.live.state_publisher import ClusterState
-from ktui._adapters.rates.snapshot import EMPTY_RATES
-from ktui._adapters.timeline.event_group import EMPTY_TIMELINE
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.common.addresses import parse_addresses
+from ktui.adapters.live.feed import Feed
+from ktui.adapters.live.state_publisher import ClusterState
+from ktui.adapters.rates.snapshot import EMPTY_RATES
+from ktui.adapters.timeline.event_group import EMPTY_TIMELINE
 from tests.support.patience import patient
 
 

@@ -39,9 +39,9 @@ class LoopSliceProfiler:
             self._record_slice()
 
         patch.setattr(Handle, "_run", counted)
-        patch.setattr("ktui._adapters.common.steps.perf_counter", self._read_clock)
+        patch.setattr("ktui.adapters.common.steps.perf_counter", self._read_clock)
         # On virtual time, computing would never end a combined step.
-        patch.setattr("ktui._adapters.common.steps.monotonic", real_monotonic)
+        patch.setattr("ktui.adapters.common.steps.monotonic", real_monotonic)
 
     def _read_clock(self) -> float:
         self._clock += self.look_s

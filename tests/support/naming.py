@@ -10,7 +10,7 @@ from dataclasses import fields, is_dataclass, replace
 from enum import Enum
 from typing import Any, Final, TypeVar
 
-from ktui._adapters.cluster.topics import TopicMap
+from ktui.adapters.cluster.topics import TopicMap
 
 T = TypeVar("T")
 Naming = Callable[[str], str]

@@ -8,10 +8,10 @@ import time
 from collections.abc import AsyncIterator, Callable, Sequence
 from contextlib import asynccontextmanager
 
-from ktui._adapters.cluster.events import ClusterEvent, SourceState, TopicsReplaced
-from ktui._adapters.zookeeper.connection.ensemble import parse_ensemble
-from ktui._adapters.zookeeper.connection.zk_config import NO_ZK_CONFIG, ZkConfig
-from ktui._adapters.zookeeper.source import ZooKeeperSource
+from ktui.adapters.cluster.events import ClusterEvent, SourceState, TopicsReplaced
+from ktui.adapters.zookeeper.connection.ensemble import parse_ensemble
+from ktui.adapters.zookeeper.connection.zk_config import NO_ZK_CONFIG, ZkConfig
+from ktui.adapters.zookeeper.source import ZooKeeperSource
 
 
 class ObservedSource:

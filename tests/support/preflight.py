@@ -10,11 +10,11 @@ from typing import Final
 
 import pytest
 
-from ktui._adapters.cluster.problems.storage import DISK_WARNING_RATIO
-from ktui._adapters.sandbox.artifacts.downloads import class_path
-from ktui._adapters.sandbox.artifacts.java import find_java
-from ktui._adapters.sandbox.errors import SandboxError
-from ktui._adapters.sandbox.locked_jars import RELEASES
+from ktui.adapters.cluster.problems.storage import DISK_WARNING_RATIO
+from ktui.adapters.sandbox.artifacts.downloads import class_path
+from ktui.adapters.sandbox.artifacts.java import find_java
+from ktui.adapters.sandbox.errors import SandboxError
+from ktui.adapters.sandbox.locked_jars import RELEASES
 from tests.support.scheduling import may_start_servers
 
 MEMORY_DISK: Final = Path("/dev/shm")

@@ -7,10 +7,10 @@ from dataclasses import replace
 
 import pytest
 
-from ktui._adapters.records.queries.runner import QueryRunner
-from ktui._adapters.records.reading.start import make_filter_adapter
-from ktui._adapters.records.record import Record
-from ktui._adapters.records.tail_snapshot import StopReason
+from ktui.adapters.records.queries.runner import QueryRunner
+from ktui.adapters.records.reading.start import make_filter_adapter
+from ktui.adapters.records.record import Record
+from ktui.adapters.records.tail_snapshot import StopReason
 
 
 def serve_records(monkeypatch: pytest.MonkeyPatch, records: Sequence[Record]) -> None:

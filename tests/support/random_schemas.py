@@ -13,7 +13,7 @@ from typing import Any, Final, NamedTuple
 import fastavro
 from google.protobuf import descriptor_pb2, descriptor_pool, message_factory
 
-from ktui._adapters.records.decoding.protobuf_builtins import BUILTIN_DESCRIPTORS
+from ktui.adapters.records.decoding.protobuf_builtins import BUILTIN_DESCRIPTORS
 
 
 class GeneratedSchema(NamedTuple):

@@ -5,17 +5,17 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.common.data_formats import AUTO_FORMATS, RecordFormats
-from ktui._adapters.records.decoding.schemas import SchemaRegistry
-from ktui._adapters.records.filters.parser import parse_filter
-from ktui._adapters.records.reading.context import TailContext
-from ktui._adapters.records.reading.record_buffer import RecordBuffer
-from ktui._adapters.records.reading.scan import scan
-from ktui._adapters.records.reading.start import make_filter_adapter, registry_for
-from ktui._adapters.records.record import Record
-from ktui._adapters.records.tail_spec import TailSpec
-from ktui._tui.cli.records.tail import build_tail_spec
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.data_formats import AUTO_FORMATS, RecordFormats
+from ktui.adapters.records.decoding.schemas import SchemaRegistry
+from ktui.adapters.records.filters.parser import parse_filter
+from ktui.adapters.records.reading.context import TailContext
+from ktui.adapters.records.reading.record_buffer import RecordBuffer
+from ktui.adapters.records.reading.scan import scan
+from ktui.adapters.records.reading.start import make_filter_adapter, registry_for
+from ktui.adapters.records.record import Record
+from ktui.adapters.records.tail_spec import TailSpec
+from ktui.tui.cli.records.tail import build_tail_spec
 from tests.adapters.records.reading.batch_builders import SampleRecord, batch
 from tests.adapters.records.reading.scan_helpers import job
 

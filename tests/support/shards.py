@@ -21,7 +21,7 @@ def integration(names: str) -> tuple[str, ...]:
 
 SHARDS: Final = {
     # Everything outside `tests/integration`.
-    "unit": ("test_*", "adapters/*", "benchmarks/*", "compat/*", "tui/*", "widgets/*"),
+    "unit": ("test_*", "adapters/*", "benchmarks/*", "tui/*", "widgets/*"),
     # The acceptance test; changes to topics, configs, users and quotas; lost responses; crossed cluster addresses.
     "changes": integration(
         "administration* application_acls core wrong_cluster topics_by_keyboard lost_responses quotas"
@@ -104,8 +104,6 @@ SHARDS: Final = {
     "versions": integration("versions znode_configs zookeeper_routes"),
     # Commands and generated key searches, beside the last release (`KTUI_TEST_RELEASE`, `KTUI_TEST_SEED`).
     "compare": integration("compare"),
-    # The unchanged tests of 0.6.0 that use only public names, on today's wheel.
-    "released": integration("released"),
     # franz-go's kfake, plain and imitating hosted services.
     "compatible": integration("kfake"),
     # Two hours of a console and a watcher, an hour of recording, and half an hour each of a busy cluster and of

@@ -11,13 +11,13 @@ from typing import Any, Final, NamedTuple, Self
 
 from confluent_kafka import Producer
 
-from ktui._adapters.live.feed import Feed
-from ktui._adapters.records.reading.start import LiveTail, start_tail
-from ktui._adapters.records.record import Record
-from ktui._adapters.records.tail_snapshot import TailSnapshot
-from ktui._adapters.records.tail_spec import TailSpec
-from ktui._adapters.records.tail_start import EARLIEST
-from ktui._adapters.sandbox.cluster import Sandbox
+from ktui.adapters.live.feed import Feed
+from ktui.adapters.records.reading.start import LiveTail, start_tail
+from ktui.adapters.records.record import Record
+from ktui.adapters.records.tail_snapshot import TailSnapshot
+from ktui.adapters.records.tail_spec import TailSpec
+from ktui.adapters.records.tail_start import EARLIEST
+from ktui.adapters.sandbox.cluster import Sandbox
 from tests.support.live import target
 from tests.support.patience import SERVER_PATIENCE_S, patient
 

@@ -9,7 +9,7 @@ from typing import Any, TypeVar
 
 import pytest
 
-from ktui._adapters.common import daemon_thread
+from ktui.adapters.common import daemon_thread
 from tests.support.virtual_clock import CLOCK
 
 T = TypeVar("T")

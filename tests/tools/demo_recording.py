@@ -22,15 +22,15 @@ from typing import Final
 from confluent_kafka import Consumer, ElectionType, KafkaException, Producer, TopicPartition
 from confluent_kafka.admin import AdminClient, NewTopic
 
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.common.web_address import parse_web_addresses
-from ktui._adapters.problems.model import ProblemKind
-from ktui._adapters.recordings.frames import FrameKind
-from ktui._adapters.recordings.session import RecordingSession, recording_session
-from ktui._adapters.recordings.writer import RecordingFile
-from ktui._adapters.sandbox.cluster import Sandbox
-from ktui._adapters.sandbox.connect import sample_connectors
-from ktui._adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSpec
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.web_address import parse_web_addresses
+from ktui.adapters.problems.model import ProblemKind
+from ktui.adapters.recordings.frames import FrameKind
+from ktui.adapters.recordings.session import RecordingSession, recording_session
+from ktui.adapters.recordings.writer import RecordingFile
+from ktui.adapters.sandbox.cluster import Sandbox
+from ktui.adapters.sandbox.connect import sample_connectors
+from ktui.adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSpec
 from tests.adapters.recordings.payloads import payloads
 from tests.support.live import is_fully_loaded, target
 

@@ -14,13 +14,13 @@ from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
 PACKAGE_SOURCES = {
-    "adapters": "ktui/_adapters",
-    "tui": "ktui/_tui",
-    "widgets": "ktui/_widgets",
+    "adapters": "ktui/adapters",
+    "tui": "ktui/tui",
+    "widgets": "ktui/widgets",
     "src/ktui": "ktui",
 }
 SHARED = {"docs/ktui.1": "share/man/man1/ktui.1"}
-LINKS = {f"src/ktui/_{folder}" for folder in ("adapters", "tui", "widgets")}
+LINKS = {f"src/ktui/{folder}" for folder in ("adapters", "tui", "widgets")}
 LIST_FILES = ["git", "ls-files", "-z", "--cached", "--others", "--exclude-standard"]
 
 
@@ -67,13 +67,9 @@ def build(folder: Path) -> tuple[Path, Path]:
 
 
 def wheel_files(wheel: Path) -> set[str]:
-    """Return the paths in a wheel, without metadata and generated stubs. Shared data has its installed path."""
+    """Return the paths in a wheel, without metadata. Shared data has its installed path."""
     with zipfile.ZipFile(wheel) as archive:
-        names = {
-            name
-            for name in archive.namelist()
-            if ".dist-info/" not in name and not name.startswith("ktui-stubs/")
-        }
+        names = {name for name in archive.namelist() if ".dist-info/" not in name}
     return {name.split(".data/data/", 1)[-1] for name in names}
 
 

@@ -10,7 +10,7 @@ from typing import Final
 from jgo.env import EnvironmentBuilder
 from jgo.maven import MavenContext
 
-from ktui._adapters.sandbox.locked_jars import release_name
+from ktui.adapters.sandbox.locked_jars import release_name
 
 LOCKS: Final = Path(__file__).resolve().parents[2] / "adapters" / "sandbox" / "locks"
 LOGGING: Final = "1.7.36"

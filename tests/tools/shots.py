@@ -15,16 +15,16 @@ from typing import Any, Final
 from confluent_kafka import Producer
 from textual.pilot import Pilot
 
-from ktui._adapters.cluster.model import BrokerState, ClusterSnapshot
-from ktui._adapters.live.feed import Feed
-from ktui._adapters.sandbox.cluster import Sandbox
-from ktui._adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSpec
-from ktui._adapters.sandbox.traffic import Traffic
-from ktui._tui.application.app import KtuiApp
-from ktui._tui.clusters.app import ClusterListState, ClustersApp
-from ktui._tui.clusters.known import KnownClusters
-from ktui._tui.console.settings import ConsoleSettings
-from ktui._tui.profiles.config import read_config
+from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
+from ktui.adapters.live.feed import Feed
+from ktui.adapters.sandbox.cluster import Sandbox
+from ktui.adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSpec
+from ktui.adapters.sandbox.traffic import Traffic
+from ktui.tui.application.app import KtuiApp
+from ktui.tui.clusters.app import ClusterListState, ClustersApp
+from ktui.tui.clusters.known import KnownClusters
+from ktui.tui.console.settings import ConsoleSettings
+from ktui.tui.profiles.config import read_config
 from tests.support.clients.dead_letters import Written, spring_headers, write
 from tests.support.clients.independent import Librdkafka
 from tests.support.live import is_fully_loaded, target

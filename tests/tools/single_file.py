@@ -44,7 +44,7 @@ def build_file(elsewhere: Path, file: Path) -> str:
         "--python",
         "/usr/bin/env python3",
         "--entry-point",
-        "ktui._tui.cli:main",
+        "ktui.tui.cli:main",
     ]
     command = [sys.executable, "-m", "shiv", "--site-packages", site_packages, *how, "--output-file", file]
     output += run(command, {**os.environ, "PYTHONPATH": str(shiv)}, elsewhere)

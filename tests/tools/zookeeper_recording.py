@@ -11,8 +11,8 @@ from typing import Final
 
 from confluent_kafka.admin import AdminClient
 
-from ktui._adapters.sandbox.cluster import Sandbox
-from ktui._adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSpec
+from ktui.adapters.sandbox.cluster import Sandbox
+from ktui.adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSpec
 from tests.support.live import target
 from tests.tools.demo_recording import FOLDER, create_invoices, recorded, write_recording
 

@@ -6,7 +6,7 @@ from collections.abc import Iterable, Sequence
 from dataclasses import replace
 from functools import cache
 
-from ktui._adapters.cluster.model import (
+from ktui.adapters.cluster.model import (
     Broker,
     BrokerState,
     ClusterSnapshot,
@@ -17,9 +17,9 @@ from ktui._adapters.cluster.model import (
     Quorum,
     QuorumReplica,
 )
-from ktui._adapters.cluster.partitions import NO_LEADER, Partition
-from ktui._adapters.cluster.topics import Topic, TopicMap, TopicSettings
-from ktui._compat.retired.cluster import build_table
+from ktui.adapters.cluster.partitions import NO_LEADER, Partition
+from ktui.adapters.cluster.topics import Topic, TopicMap, TopicSettings
+from tests.support.clusters.tables import build_table
 
 NOW = 1_795_442_400.0
 """2026-11-23 14:00:00 UTC."""
@@ -138,7 +138,7 @@ def without_broker_2(before: ClusterSnapshot) -> ClusterSnapshot:
 
 
 def _shrunk(before: Topic, extra: int | None) -> Topic:
-    from ktui._adapters.cluster.partitions import partitions
+    from ktui.adapters.cluster.partitions import partitions
 
     gone = {2, extra} if extra is not None else {2}
     rows = []

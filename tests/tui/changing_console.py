@@ -7,8 +7,8 @@ import sys
 from itertools import cycle
 from typing import Any, Final
 
-from ktui._tui.tty import terminal
-from ktui._tui.tty.splash import first_frame
+from ktui.tui.tty import terminal
+from ktui.tui.tty.splash import first_frame
 
 WORDS: Final = "made up…"
 
@@ -17,8 +17,8 @@ def run(screen: str) -> None:
     """Start the console as ktui does, but with a scripted feed."""
     terminal.prepare()
     with first_frame("local", WORDS):
-        from ktui._tui.application.app import KtuiApp
-        from ktui._tui.console.settings import ConsoleSettings
+        from ktui.tui.application.app import KtuiApp
+        from ktui.tui.console.settings import ConsoleSettings
         from tests.tui.builders import small, without_broker_2
         from tests.tui.scripted_feed import ScriptedFeed
 

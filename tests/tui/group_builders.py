@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from dataclasses import replace
 
-from ktui._adapters.groups.model import (
+from ktui.adapters.groups.model import (
     NO_THROUGHPUT,
     Committed,
     GroupDescription,
@@ -18,7 +18,7 @@ from ktui._adapters.groups.model import (
     Member,
     TopicConsumers,
 )
-from ktui._adapters.groups.snapshot import GroupsSnapshot
+from ktui.adapters.groups.snapshot import GroupsSnapshot
 from tests.tui.builders import NOW
 
 READER = Member("m-1", None, "billing-1", "10.0.0.7", {"orders": (0, 1, 2), "payments": (5,)})

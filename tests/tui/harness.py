@@ -11,11 +11,11 @@ from typing import Any
 from textual import events
 from textual.pilot import Pilot
 
-from ktui._adapters.cluster.model import ClusterSnapshot
-from ktui._adapters.rates.snapshot import RatesSnapshot
-from ktui._tui.application.app import KtuiApp
-from ktui._tui.console.settings import ConsoleSettings
-from ktui._widgets.text.cells import SELECTED_MARK
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.rates.snapshot import RatesSnapshot
+from ktui.tui.application.app import KtuiApp
+from ktui.tui.console.settings import ConsoleSettings
+from ktui.widgets.text.cells import SELECTED_MARK
 from tests.support.patience import patient
 from tests.tui.scripted_feed import Clocks, ScriptedFeed
 

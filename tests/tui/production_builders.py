@@ -7,11 +7,11 @@ from functools import cache
 from itertools import islice
 from typing import Final
 
-from ktui._adapters.cluster.model import ClusterSnapshot
-from ktui._adapters.cluster.topics import Topic
-from ktui._adapters.groups.model import GroupDetail, GroupThroughput, LagStatus, Member
-from ktui._adapters.groups.snapshot import GroupsSnapshot
-from ktui._adapters.rates.snapshot import RatesSnapshot
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.groups.model import GroupDetail, GroupThroughput, LagStatus, Member
+from ktui.adapters.groups.snapshot import GroupsSnapshot
+from ktui.adapters.rates.snapshot import RatesSnapshot
 from tests.adapters.rates.samples import Cluster
 from tests.support.production.catalogue import (
     GROUPS,

@@ -7,10 +7,10 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from math import nan
 
-from ktui._adapters.rates.frames import RateFrame
-from ktui._adapters.rates.keys import CLUSTER, BytesRate, ClusterKey, RateKey, RateMethod
-from ktui._adapters.rates.series import SeriesSnapshot
-from ktui._adapters.rates.snapshot import RatePoint, RatesSnapshot
+from ktui.adapters.rates.frames import RateFrame
+from ktui.adapters.rates.keys import CLUSTER, BytesRate, ClusterKey, RateKey, RateMethod
+from ktui.adapters.rates.series import SeriesSnapshot
+from ktui.adapters.rates.snapshot import RatePoint, RatesSnapshot
 from tests.tui.builders import NOW
 
 Samples = tuple[float | None, ...]

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from typing import Any
 
-from ktui._tui.application.app import KtuiApp
-from ktui._tui.console.settings import ConsoleSettings
-from ktui._tui.profiles.config import Config
-from ktui._tui.themes.palettes import resolve_appearance
+from ktui.tui.application.app import KtuiApp
+from ktui.tui.console.settings import ConsoleSettings
+from ktui.tui.profiles.config import Config
+from ktui.tui.themes.palettes import resolve_appearance
 from tests.tui.builders import small
 from tests.tui.scripted_feed import ScriptedFeed
 

@@ -8,11 +8,11 @@ from concurrent.futures import Future
 from dataclasses import replace
 from typing import Any
 
-from ktui._adapters.cluster.model import ClusterSnapshot
-from ktui._adapters.common.ui_priority import ScreenPriority
-from ktui._adapters.groups.snapshot import NO_INTEREST, GroupInterest
-from ktui._adapters.live.problem_detector import ProblemDetector
-from ktui._adapters.live.state_publisher import ClusterState, StateCallback
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.common.ui_priority import ScreenPriority
+from ktui.adapters.groups.snapshot import NO_INTEREST, GroupInterest
+from ktui.adapters.live.problem_detector import ProblemDetector
+from ktui.adapters.live.state_publisher import ClusterState, StateCallback
 from tests.adapters.client.fake_cluster import KnownBrokers
 from tests.tui.builders import NOW
 
@@ -107,7 +107,7 @@ class ScriptedFeed:
     def submit(self, work: Callable[[Any], Awaitable[Any]]) -> Future[Any]:
         future: Future[Any] = Future()
         if self.cluster is None:
-            from ktui._adapters.common.errors import NoResponseError
+            from ktui.adapters.common.errors import NoResponseError
 
             future.set_exception(NoResponseError("there is no cluster behind this feed"))
             return future
@@ -122,6 +122,6 @@ class SilentPool(KnownBrokers):
     """A pool whose brokers never respond."""
 
     def link(self, *_: Any, **__: Any) -> Any:
-        from ktui._adapters.common.errors import NoResponseError
+        from ktui.adapters.common.errors import NoResponseError
 
         raise NoResponseError("nobody answers here")

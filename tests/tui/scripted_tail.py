@@ -9,10 +9,10 @@ from typing import Any
 
 import pytest
 
-from ktui._adapters.common.errors import AdapterError
-from ktui._adapters.records.record import Headers, Record, TimestampType
-from ktui._adapters.records.running_tail import OnView
-from ktui._adapters.records.tail_snapshot import (
+from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.records.record import Headers, Record, TimestampType
+from ktui.adapters.records.running_tail import OnView
+from ktui.adapters.records.tail_snapshot import (
     PartitionerEvidence,
     PartitionPosition,
     RecordWindow,
@@ -20,7 +20,7 @@ from ktui._adapters.records.tail_snapshot import (
     TailSnapshot,
     TailState,
 )
-from ktui._adapters.records.tail_spec import TailSpec
+from ktui.adapters.records.tail_spec import TailSpec
 from tests.tui.builders import NOW
 
 AT_MS = round(NOW * 1000)
@@ -116,8 +116,8 @@ class Tails:
 
 
 def patch_tails(monkeypatch: pytest.MonkeyPatch) -> Tails:
-    from ktui._adapters.records.reading import start
-    from ktui._adapters.records.search import start as search_start
+    from ktui.adapters.records.reading import start
+    from ktui.adapters.records.search import start as search_start
 
     tails = Tails()
     monkeypatch.setattr(start, "start_tail", tails.start)

@@ -7,8 +7,8 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Final
 
-from ktui._adapters.cluster.events import ControllerChanged
-from ktui._adapters.cluster.model import (
+from ktui.adapters.cluster.events import ControllerChanged
+from ktui.adapters.cluster.model import (
     NO_ZOOKEEPER,
     BrokerState,
     ClusterSnapshot,
@@ -17,22 +17,22 @@ from ktui._adapters.cluster.model import (
     DiskSizes,
     ReadFailure,
 )
-from ktui._adapters.cluster.partitions import partitions
-from ktui._adapters.cluster.topics import TopicSettings
-from ktui._adapters.connectors.model import (
+from ktui.adapters.cluster.partitions import partitions
+from ktui.adapters.cluster.topics import TopicSettings
+from ktui.adapters.connectors.model import (
     CONNECT_NOT_CONFIGURED,
     Connector,
     ConnectorsSnapshot,
     ConnectorTask,
 )
-from ktui._adapters.groups.snapshot import EMPTY_GROUPS, GroupsSnapshot
-from ktui._adapters.problems.limits import NO_LIMITS, ProblemLimits
-from ktui._adapters.rates.keys import CLUSTER
-from ktui._adapters.rates.snapshot import EMPTY_RATES, RatesSnapshot
-from ktui._adapters.recordings.player import Player
-from ktui._adapters.recordings.recording import Recording
-from ktui._adapters.timeline.event_group import EMPTY_TIMELINE, TimelineSnapshot
-from ktui._tui.actions.page_stack import Location, ScreenName
+from ktui.adapters.groups.snapshot import EMPTY_GROUPS, GroupsSnapshot
+from ktui.adapters.problems.limits import NO_LIMITS, ProblemLimits
+from ktui.adapters.rates.keys import CLUSTER
+from ktui.adapters.rates.snapshot import EMPTY_RATES, RatesSnapshot
+from ktui.adapters.recordings.player import Player
+from ktui.adapters.recordings.recording import Recording
+from ktui.adapters.timeline.event_group import EMPTY_TIMELINE, TimelineSnapshot
+from ktui.tui.actions.page_stack import Location, ScreenName
 from tests.adapters.recordings.first_release import FIRST_RELEASE
 from tests.adapters.timeline import scripted_cluster
 from tests.support.production.catalogue import ORDERS

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from types import SimpleNamespace
 
-from ktui._adapters.live.state_publisher import ClusterState
-from ktui._tui.clusters.rows import _groups_cell
-from ktui._tui.connect.app import ConnectApp
-from ktui._tui.connect.choices import ChoiceLine, UseProfile
+from ktui.adapters.live.state_publisher import ClusterState
+from ktui.tui.clusters.rows import _groups_cell
+from ktui.tui.connect.app import ConnectApp
+from ktui.tui.connect.choices import ChoiceLine, UseProfile
 from tests.support.naming import dotted
 from tests.tui import group_builders as groups
 from tests.tui.builders import kraft, partition, topic, without_broker_2

@@ -5,24 +5,24 @@ from __future__ import annotations
 import re
 from dataclasses import replace
 
-from ktui._adapters.cluster.model import BrokerState, ClusterSnapshot
-from ktui._adapters.cluster.partitions import partition_at
-from ktui._adapters.cluster.served_topics import ServedTopics
-from ktui._adapters.cluster.topics import Topic, TopicSettings
-from ktui._adapters.groups.log_offsets import LeaderRanges
-from ktui._adapters.live.problem_detector import ProblemDetector
-from ktui._adapters.live.state_publisher import ClusterState
-from ktui._adapters.metrics.text import compress_page, response_pieces
-from ktui._adapters.polling.topic_details import TopicDetails
-from ktui._compat.retired.metrics import build_metrics_page
-from ktui._tui.cells.partition_cells import isr_cell
-from ktui._tui.cli.cluster.status_json import status_document, unhealthy_partitions
-from ktui._tui.cli.cluster.status_problems import problem_list_lines
-from ktui._tui.cli.topics.json import describe_document, list_document
-from ktui._tui.cli.topics.reading import TopicListOptions
-from ktui._tui.cli.topics.text import describe_lines, list_lines
-from ktui._tui.problems.verdict import health_verdict
-from ktui._widgets.text.cells import Tone
+from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
+from ktui.adapters.cluster.partitions import partition_at
+from ktui.adapters.cluster.served_topics import ServedTopics
+from ktui.adapters.cluster.topics import Topic, TopicSettings
+from ktui.adapters.groups.log_offsets import LeaderRanges
+from ktui.adapters.live.problem_detector import ProblemDetector
+from ktui.adapters.live.state_publisher import ClusterState
+from ktui.adapters.metrics.text import compress_page, response_pieces
+from ktui.adapters.polling.topic_details import TopicDetails
+from ktui.tui.cells.partition_cells import isr_cell
+from ktui.tui.cli.cluster.status_json import status_document, unhealthy_partitions
+from ktui.tui.cli.cluster.status_problems import problem_list_lines
+from ktui.tui.cli.topics.json import describe_document, list_document
+from ktui.tui.cli.topics.reading import TopicListOptions
+from ktui.tui.cli.topics.text import describe_lines, list_lines
+from ktui.tui.problems.verdict import health_verdict
+from ktui.widgets.text.cells import Tone
+from tests.support.leftovers.metrics import build_metrics_page
 from tests.tui.builders import NOW, broker, kraft, partition, topic
 from tests.tui.harness import console
 

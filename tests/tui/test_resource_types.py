@@ -9,14 +9,14 @@ from pathlib import Path
 
 import pytest
 
-from ktui._tui.actions.commands import BY_NAME, BY_WORD, COMMANDS, Command
-from ktui._tui.actions.resource_type import ResourceType
-from ktui._tui.actions.resource_types import KINDS, resolve_command
-from ktui._tui.resources import FILES
-from ktui._tui.resources.acls import SelectedAcl
-from ktui._tui.resources.connectors import SelectedConnector
-from ktui._tui.resources.groups import SelectedGroup
-from ktui._tui.screen_names import ScreenName
+from ktui.tui.actions.commands import BY_NAME, BY_WORD, COMMANDS, Command
+from ktui.tui.actions.resource_type import ResourceType
+from ktui.tui.actions.resource_types import KINDS, resolve_command
+from ktui.tui.resources import FILES
+from ktui.tui.resources.acls import SelectedAcl
+from ktui.tui.resources.connectors import SelectedConnector
+from ktui.tui.resources.groups import SelectedGroup
+from ktui.tui.screen_names import ScreenName
 
 TUI = Path(__file__).resolve().parents[2] / "tui"
 CENTRE = sorted(
@@ -43,8 +43,8 @@ def names_in(path: Path) -> set[str]:
                 found.add(text)
             case ast.Attribute(ast.Name("ScreenName"), member):
                 found.add(ScreenName[member].value)
-            case ast.ImportFrom(str(module)) if module.startswith("ktui._tui."):
-                found.add(module.removeprefix("ktui._tui."))
+            case ast.ImportFrom(str(module)) if module.startswith("ktui.tui."):
+                found.add(module.removeprefix("ktui.tui."))
             case ast.Name(name) | ast.Attribute(_, name) | ast.FunctionDef(name):
                 found.add(f".{name}")
     return found
@@ -100,4 +100,4 @@ def test_resource_type_names_are_unique() -> None:
 )
 def test_every_command_that_opens_a_dialog_refers_to_an_existing_function(command: Command) -> None:
     module, _, name = command.opens.rpartition(".")
-    assert callable(getattr(import_module(f"ktui._tui.{module}"), name))
+    assert callable(getattr(import_module(f"ktui.tui.{module}"), name))

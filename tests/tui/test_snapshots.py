@@ -10,7 +10,7 @@ from typing import Final
 import pytest
 from textual.strip import Strip
 
-from ktui._tui.actions.page_stack import Location
+from ktui.tui.actions.page_stack import Location
 from tests.tui.builders import NOW
 from tests.tui.frames import StyleNames, frame
 from tests.tui.harness import Console, console

@@ -14,7 +14,7 @@ from pathlib import Path
 from textual.app import ComposeResult
 from textual.widgets import Static
 
-from ktui._widgets.output.flow_control import FlowControlledApp
+from ktui.widgets.output.flow_control import FlowControlledApp
 
 LAST = 200
 

@@ -9,9 +9,9 @@ from textual.message import Message
 from textual.strip import Strip
 from textual.widget import Widget
 
-from ktui._widgets.tables.big_table import BigTable
-from ktui._widgets.tables.rows import Row
-from ktui._widgets.text.cells import SELECTED_MARK, Align, ColumnSpec, TextRun
+from ktui.widgets.tables.big_table import BigTable
+from ktui.widgets.tables.rows import Row
+from ktui.widgets.text.cells import SELECTED_MARK, Align, ColumnSpec, TextRun
 
 COLUMNS = (
     ColumnSpec("name", "NAME", 20, grow=True),

@@ -11,7 +11,7 @@ from pathlib import Path
 
 from textual.app import App, ComposeResult
 
-from ktui._widgets.tables.big_table import BigTable
+from ktui.widgets.tables.big_table import BigTable
 from tests.widgets.doubles import COLUMNS, Numbers
 
 ROWS = 200_000

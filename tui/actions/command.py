@@ -7,12 +7,12 @@ from dataclasses import KW_ONLY
 from enum import StrEnum
 from typing import TYPE_CHECKING, Final
 
-from ktui._frozen import field_aliases, frozen
+from ktui.frozen import frozen
 
 if TYPE_CHECKING:
-    from ktui._adapters.cluster.model import ClusterSnapshot
-    from ktui._tui.actions.page_stack import Location
-    from ktui._tui.actions.selection import Selection, SelectionSource
+    from ktui.adapters.cluster.model import ClusterSnapshot
+    from ktui.tui.actions.page_stack import Location
+    from ktui.tui.actions.selection import Selection, SelectionSource
 
 
 class CommandError(Exception):
@@ -71,7 +71,6 @@ class CommandLocation:
     """The step to take on that screen before the command works, such as "Select a topic"."""
 
 
-@field_aliases(helps="is_remedy", leads="destination", stands_for="specializes", words="aliases")
 @frozen
 class Command:
     """A console command that runs from a key, the `:` command line or the palette.
@@ -101,7 +100,7 @@ class Command:
     operation: str = ""
     """The name of the cluster operation in `adapters.changes.registry`, if the command makes a change."""
     opens: str = ""
-    """The dotted path, below `ktui._tui`, of the function that opens the dialog. If empty, a form is built from
+    """The dotted path, below `ktui.tui`, of the function that opens the dialog. If empty, a form is built from
     the operation's fields.
     """
     specializes: str = ""

@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Final
 
-from ktui._tui.actions.command import TIME_ARGUMENT, Argument, Command, CommandLocation, HelpGroup
-from ktui._tui.actions.resource_types import KINDS
-from ktui._tui.actions.screens import SCREEN_COMMANDS
+from ktui.tui.actions.command import TIME_ARGUMENT, Argument, Command, CommandLocation, HelpGroup
+from ktui.tui.actions.resource_types import KINDS
+from ktui.tui.actions.screens import SCREEN_COMMANDS
 
 __all__ = (
     "BY_NAME",

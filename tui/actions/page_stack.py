@@ -5,11 +5,11 @@ from __future__ import annotations
 from dataclasses import field
 from typing import TYPE_CHECKING
 
-from ktui._frozen import frozen
-from ktui._tui.screen_names import ScreenName
+from ktui.frozen import frozen
+from ktui.tui.screen_names import ScreenName
 
 if TYPE_CHECKING:
-    from ktui._adapters.records.tail_spec import TailSpec
+    from ktui.adapters.records.tail_spec import TailSpec
 
 __all__ = ("Location", "PageStack", "ScreenName")
 

@@ -6,9 +6,9 @@ from dataclasses import replace
 from typing import Final
 from urllib.parse import parse_qs, quote, unquote
 
-from ktui._tui.actions.page_stack import Location
-from ktui._tui.actions.resource_types import KINDS
-from ktui._tui.actions.screens import BY_NAME, BY_WORD, SCREENS
+from ktui.tui.actions.page_stack import Location
+from ktui.tui.actions.resource_types import KINDS
+from ktui.tui.actions.screens import BY_NAME, BY_WORD, SCREENS
 
 VARIABLE: Final = "KTUI_PAGE_PATH"
 """The environment variable through which `ktui serve` passes the initial URL path to a visitor's console."""

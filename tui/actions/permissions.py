@@ -10,8 +10,8 @@ from collections.abc import Iterator
 from functools import cache
 from typing import TYPE_CHECKING, Final
 
-from ktui._adapters.acls.model import ResourceKind
-from ktui._tui.actions.required_permissions import (
+from ktui.adapters.acls.model import ResourceKind
+from ktui.tui.actions.required_permissions import (
     CONFIGS_OF_CLUSTER,
     CONFIGS_OF_GROUP,
     CONFIGS_OF_TOPIC,
@@ -22,8 +22,8 @@ from ktui._tui.actions.required_permissions import (
     DataAccess,
     RequiredPermission,
 )
-from ktui._tui.actions.resource_types import KINDS
-from ktui._tui.actions.screens import BY_NAME, SCREENS
+from ktui.tui.actions.resource_types import KINDS
+from ktui.tui.actions.screens import BY_NAME, SCREENS
 
 __all__ = (
     "CONFIGS_OF_CLUSTER",
@@ -42,7 +42,7 @@ __all__ = (
 )  # fmt: skip
 
 if TYPE_CHECKING:
-    from ktui._adapters.changes.change import DocumentedChange
+    from ktui.adapters.changes.change import DocumentedChange
 
 
 READ_ACCESS: Final = tuple(seen for kind in KINDS for seen in kind.read_access())
@@ -57,7 +57,7 @@ def screens_showing(seen: DataAccess) -> tuple[str, ...]:
 @cache
 def documented_changes() -> tuple[DocumentedChange, ...]:
     """Return the documented uses of every cluster operation, with their required permissions."""
-    from ktui._adapters.changes.registry import OPERATIONS_BY_NAME
+    from ktui.adapters.changes.registry import OPERATIONS_BY_NAME
 
     return tuple(use for operation in OPERATIONS_BY_NAME.values() for use in operation.documented_changes)
 

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from typing import Final
 
-from ktui._adapters.acls.model import ResourceKind
-from ktui._adapters.client.protocol.acl_operation import AclOperation
-from ktui._frozen import frozen
+from ktui.adapters.acls.model import ResourceKind
+from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.frozen import frozen
 
 
 @frozen

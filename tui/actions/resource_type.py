@@ -5,22 +5,21 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import TYPE_CHECKING
 
-from ktui._frozen import field_aliases, frozen
-from ktui._tui.actions.command import Command
-from ktui._tui.actions.screen import Screen
-from ktui._tui.actions.selection import Resource
+from ktui.frozen import frozen
+from ktui.tui.actions.command import Command
+from ktui.tui.actions.screen import Screen
+from ktui.tui.actions.selection import Resource
 
 if TYPE_CHECKING:
-    from ktui._adapters.cluster.model import ClusterSnapshot
-    from ktui._adapters.live.state_publisher import ClusterState
-    from ktui._tui.actions.required_permissions import DataAccess
+    from ktui.adapters.cluster.model import ClusterSnapshot
+    from ktui.adapters.live.state_publisher import ClusterState
+    from ktui.tui.actions.required_permissions import DataAccess
 
 
 def _no_read_access() -> tuple[DataAccess, ...]:
     return ()
 
 
-@field_aliases(at="find_resource", seen="read_access")
 @frozen
 class ResourceType:
     """A type of resource, such as topic or group, with its screens and commands.

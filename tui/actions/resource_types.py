@@ -9,17 +9,17 @@ from __future__ import annotations
 from importlib import import_module
 from typing import TYPE_CHECKING, Final
 
-from ktui._tui.actions.command import Command
-from ktui._tui.actions.page_stack import Location
-from ktui._tui.actions.resource_type import ResourceType
-from ktui._tui.actions.selection import Resource
+from ktui.tui.actions.command import Command
+from ktui.tui.actions.page_stack import Location
+from ktui.tui.actions.resource_type import ResourceType
+from ktui.tui.actions.selection import Resource
 
 if TYPE_CHECKING:
-    from ktui._adapters.live.state_publisher import ClusterState
+    from ktui.adapters.live.state_publisher import ClusterState
 
-FILES: Final[tuple[str, ...]] = import_module("ktui._tui.resources").FILES
+FILES: Final[tuple[str, ...]] = import_module("ktui.tui.resources").FILES
 KINDS: Final[tuple[ResourceType, ...]] = tuple(
-    import_module(f"ktui._tui.resources.{name}").RESOURCE_TYPE for name in FILES
+    import_module(f"ktui.tui.resources.{name}").RESOURCE_TYPE for name in FILES
 )
 _BY_NAME: Final = {kind.name: kind for kind in KINDS}
 NOT_IN_DEMO: Final = "The demo is a recording. To try this, connect to a cluster: ktui -b HOST:PORT"

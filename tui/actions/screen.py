@@ -5,13 +5,13 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable
 from typing import TYPE_CHECKING, NamedTuple
 
-from ktui._adapters.problems.model import ProblemKind
-from ktui._tui.actions.command import FILTER, NO_ARGUMENT, Argument, Command, HelpGroup
-from ktui._tui.actions.page_stack import Location
+from ktui.adapters.problems.model import ProblemKind
+from ktui.tui.actions.command import FILTER, NO_ARGUMENT, Argument, Command, HelpGroup
+from ktui.tui.actions.page_stack import Location
 
 if TYPE_CHECKING:
-    from ktui._adapters.live.state_publisher import ClusterState
-    from ktui._tui.actions.selection import SelectionSource
+    from ktui.adapters.live.state_publisher import ClusterState
+    from ktui.tui.actions.selection import SelectionSource
 
 
 def _always_true(state: ClusterState) -> bool:
@@ -26,7 +26,7 @@ class Screen(NamedTuple):
     name: str
     """The identifier of the screen, which also opens it on the command line."""
     view: str
-    """The dotted path of the view class below `ktui._tui.views`. The first frame loads one view, and the others
+    """The dotted path of the view class below `ktui.tui.views`. The first frame loads one view, and the others
     load in the background.
     """
     key: str

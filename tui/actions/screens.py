@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from typing import Final
 
-from ktui._tui.actions.resource_types import KINDS
-from ktui._tui.actions.screen import Screen
+from ktui.tui.actions.resource_types import KINDS
+from ktui.tui.actions.screen import Screen
 
 __all__ = ("BY_NAME", "BY_WORD", "NUMBERED", "SCREENS", "SCREEN_COMMANDS", "Screen")
 

@@ -11,7 +11,7 @@ from functools import cache
 from math import fsum, log
 from typing import Final, NamedTuple
 
-from ktui._tui.actions.commands import COMMANDS, Command
+from ktui.tui.actions.commands import COMMANDS, Command
 
 _Phrase = tuple[str, ...]
 

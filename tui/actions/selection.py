@@ -6,11 +6,11 @@ from collections.abc import Iterable, Mapping
 from dataclasses import field
 from typing import TYPE_CHECKING, Any, ClassVar, Protocol, TypeVar
 
-from ktui._frozen import field_aliases, frozen
+from ktui.frozen import frozen
 
 if TYPE_CHECKING:
-    from ktui._adapters.live.state_publisher import ClusterState
-    from ktui._tui.actions.page_stack import Location
+    from ktui.adapters.live.state_publisher import ClusterState
+    from ktui.tui.actions.page_stack import Location
 
 
 class Resource:
@@ -39,7 +39,6 @@ class Resource:
 ResourceT = TypeVar("ResourceT", bound=Resource)
 
 
-@field_aliases(thing="resource")
 @frozen
 class Selection:
     """The topics, partitions or other resource that a command applies to.

@@ -19,43 +19,43 @@ from textual.screen import Screen
 from textual.timer import Timer
 from textual.worker import Worker, WorkerState
 
-from ktui._adapters.cluster.model import is_same_except_quorum
-from ktui._adapters.common.running_work import interrupt_running_work, running_work
-from ktui._adapters.live.state_publisher import ClusterState
-from ktui._tui.actions.command import CommandError
-from ktui._tui.actions.commands import BY_NAME, COMMANDS
-from ktui._tui.actions.page_stack import Location, PageStack
-from ktui._tui.actions.resource_types import SAMPLE_COMMANDS
-from ktui._tui.actions.screens import BY_NAME as SCREENS
-from ktui._tui.actions.screens import NUMBERED
-from ktui._tui.application import startup_preview
-from ktui._tui.application.availability import available_commands, disabled_reason
-from ktui._tui.application.bindings import bindings, palette_entries
-from ktui._tui.application.browser_tab import BrowserTab
-from ktui._tui.application.command_line import completions, parse
-from ktui._tui.application.dialog_mixin import DialogMixin
-from ktui._tui.application.dispatch import CommandDispatcher
-from ktui._tui.application.heartbeat import Heartbeat
-from ktui._tui.application.history_pins import HistoryPins
-from ktui._tui.application.notifications import show_interruptions
-from ktui._tui.application.pinned_tail import PinnedTail, tail_segments
-from ktui._tui.application.preload import preload_screens
-from ktui._tui.application.redraw_schedule import RedrawSchedule
-from ktui._tui.application.saved_commands import navigation_text
-from ktui._tui.application.screenshot import save_screenshot
-from ktui._tui.application.subject_line import SubjectLine
-from ktui._tui.application.visible_topics import VisibleTopics
-from ktui._tui.console.feed import FeedPort, PlayerPort
-from ktui._tui.console.settings import ConsoleSettings
-from ktui._tui.console.state import Clock, ConsoleState
-from ktui._tui.console.state_mailbox import StateMailbox, UpdateThrottle
-from ktui._tui.screen_names import ScreenName
-from ktui._tui.text.header import header_segments
-from ktui._tui.themes.saved_theme import save_theme
-from ktui._tui.themes.themed_app import ThemedApp
-from ktui._tui.tty import terminal, unexpected_errors
-from ktui._tui.views import keys
-from ktui._tui.views.messages import (
+from ktui.adapters.cluster.model import is_same_except_quorum
+from ktui.adapters.common.running_work import interrupt_running_work, running_work
+from ktui.adapters.live.state_publisher import ClusterState
+from ktui.tui.actions.command import CommandError
+from ktui.tui.actions.commands import BY_NAME, COMMANDS
+from ktui.tui.actions.page_stack import Location, PageStack
+from ktui.tui.actions.resource_types import SAMPLE_COMMANDS
+from ktui.tui.actions.screens import BY_NAME as SCREENS
+from ktui.tui.actions.screens import NUMBERED
+from ktui.tui.application import startup_preview
+from ktui.tui.application.availability import available_commands, disabled_reason
+from ktui.tui.application.bindings import bindings, palette_entries
+from ktui.tui.application.browser_tab import BrowserTab
+from ktui.tui.application.command_line import completions, parse
+from ktui.tui.application.dialog_mixin import DialogMixin
+from ktui.tui.application.dispatch import CommandDispatcher
+from ktui.tui.application.heartbeat import Heartbeat
+from ktui.tui.application.history_pins import HistoryPins
+from ktui.tui.application.notifications import show_interruptions
+from ktui.tui.application.pinned_tail import PinnedTail, tail_segments
+from ktui.tui.application.preload import preload_screens
+from ktui.tui.application.redraw_schedule import RedrawSchedule
+from ktui.tui.application.saved_commands import navigation_text
+from ktui.tui.application.screenshot import save_screenshot
+from ktui.tui.application.subject_line import SubjectLine
+from ktui.tui.application.visible_topics import VisibleTopics
+from ktui.tui.console.feed import FeedPort, PlayerPort
+from ktui.tui.console.settings import ConsoleSettings
+from ktui.tui.console.state import Clock, ConsoleState
+from ktui.tui.console.state_mailbox import StateMailbox, UpdateThrottle
+from ktui.tui.screen_names import ScreenName
+from ktui.tui.text.header import header_segments
+from ktui.tui.themes.saved_theme import save_theme
+from ktui.tui.themes.themed_app import ThemedApp
+from ktui.tui.tty import terminal, unexpected_errors
+from ktui.tui.views import keys
+from ktui.tui.views.messages import (
     Navigate,
     NewsArrived,
     OffersChanged,
@@ -65,19 +65,19 @@ from ktui._tui.views.messages import (
     TaskFailed,
     TopicGone,
 )
-from ktui._tui.views.pages import Pages
-from ktui._tui.views.pin_changed import PinChanged
-from ktui._tui.views.screen_menu import screen_menu_lines
-from ktui._tui.views.tabs import ScreenTabs
-from ktui._widgets.bars.command_bar import CommandBar
-from ktui._widgets.bars.filter_bar import FilterBar
-from ktui._widgets.bars.key_bar import KeyBar
-from ktui._widgets.bars.status_line import StatusLine
-from ktui._widgets.forms.dialog import Dialog
-from ktui._widgets.lines.lines_panel import LinesPanel
-from ktui._widgets.lines.segments import StatusSegment
-from ktui._widgets.tables.big_table import BigTable
-from ktui._widgets.text.cells import line
+from ktui.tui.views.pages import Pages
+from ktui.tui.views.pin_changed import PinChanged
+from ktui.tui.views.screen_menu import screen_menu_lines
+from ktui.tui.views.tabs import ScreenTabs
+from ktui.widgets.bars.command_bar import CommandBar
+from ktui.widgets.bars.filter_bar import FilterBar
+from ktui.widgets.bars.key_bar import KeyBar
+from ktui.widgets.bars.status_line import StatusLine
+from ktui.widgets.forms.dialog import Dialog
+from ktui.widgets.lines.lines_panel import LinesPanel
+from ktui.widgets.lines.segments import StatusSegment
+from ktui.widgets.tables.big_table import BigTable
+from ktui.widgets.text.cells import line
 
 MIN_SIZE: Final = Size(*startup_preview.MIN_TERMINAL_SIZE)
 PRELOAD_DEADLINE_S: Final = 3.0
@@ -89,14 +89,14 @@ TOO_SMALL: Final = (
 
 def _load_command_provider() -> type[Provider]:
     """Import the palette's command provider lazily and return its class."""
-    from ktui._tui.application.palette import CommandProvider
+    from ktui.tui.application.palette import CommandProvider
 
     return CommandProvider
 
 
 def _load_topic_provider() -> type[Provider]:
     """Import the palette's topic provider lazily and return its class."""
-    from ktui._tui.application.palette import TopicProvider
+    from ktui.tui.application.palette import TopicProvider
 
     return TopicProvider
 
@@ -282,7 +282,7 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
             if isinstance(screen, Dialog) and isinstance(screen.title_bar, StatusLine):
                 screen.title_bar.show(self._dialog_title())
         if self._demo_hint is not None:
-            from ktui._tui.demo_hint import demo_hint
+            from ktui.tui.demo_hint import demo_hint
 
             self._demo_hint.show(demo_hint(self.state, self.page_stack))
         if self._tab is not None:
@@ -537,7 +537,7 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
         if not running_work():
             leave()
             return
-        from ktui._tui.dialogs.quitting import QuitDialog
+        from ktui.tui.dialogs.quitting import QuitDialog
 
         def on_answer(is_confirmed: bool | None) -> None:
             if is_confirmed:
@@ -576,7 +576,7 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
 
     def show_help(self) -> None:
         """Open the help page for the current view."""
-        from ktui._tui.application.help import open_help
+        from ktui.tui.application.help import open_help
 
         open_help(self, self.dispatch, self.pages.view, SCREENS[self.page_stack.here.screen].label)
 

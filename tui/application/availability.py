@@ -5,15 +5,15 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping
 from typing import Final, Protocol
 
-from ktui._tui.actions.commands import COMMANDS, Command, how_to_run
-from ktui._tui.actions.page_stack import Location, PageStack
-from ktui._tui.actions.resource_types import NOT_IN_DEMO, SAMPLE_COMMANDS
-from ktui._tui.actions.screens import BY_NAME as SCREENS
-from ktui._tui.console.state import ConsoleState
-from ktui._tui.screen_names import ScreenName
-from ktui._tui.tty import terminal
-from ktui._tui.views.choices import PICKABLE
-from ktui._tui.views.view import View
+from ktui.tui.actions.commands import COMMANDS, Command, how_to_run
+from ktui.tui.actions.page_stack import Location, PageStack
+from ktui.tui.actions.resource_types import NOT_IN_DEMO, SAMPLE_COMMANDS
+from ktui.tui.actions.screens import BY_NAME as SCREENS
+from ktui.tui.console.state import ConsoleState
+from ktui.tui.screen_names import ScreenName
+from ktui.tui.tty import terminal
+from ktui.tui.views.choices import PICKABLE
+from ktui.tui.views.view import View
 
 READ_ONLY: Final = "This console is read-only."
 

@@ -7,9 +7,9 @@ from collections.abc import Iterator
 from textual.app import SystemCommand
 from textual.binding import Binding, BindingType
 
-from ktui._tui.actions.commands import COMMANDS, Command, how_to_run
-from ktui._tui.application.dispatch import CommandDispatcher
-from ktui._tui.themes.palettes import OWN_THEMES
+from ktui.tui.actions.commands import COMMANDS, Command, how_to_run
+from ktui.tui.application.dispatch import CommandDispatcher
+from ktui.tui.themes.palettes import OWN_THEMES
 
 
 def bindings() -> list[BindingType]:

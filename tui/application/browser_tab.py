@@ -5,10 +5,10 @@ from __future__ import annotations
 import json
 from collections.abc import Callable
 
-from ktui._tui.actions.page_stack import Location
-from ktui._tui.actions.paths import location_path
-from ktui._tui.text.header import HeaderContext
-from ktui._tui.text.sanitise import safe
+from ktui.tui.actions.page_stack import Location
+from ktui.tui.actions.paths import location_path
+from ktui.tui.text.header import HeaderContext
+from ktui.tui.text.sanitise import safe
 
 
 class BrowserTab:

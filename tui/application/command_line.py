@@ -6,11 +6,11 @@ from collections.abc import Collection, Iterable, Iterator
 from itertools import islice
 from typing import Final
 
-from ktui._adapters.cluster.model import ClusterSnapshot
-from ktui._frozen import frozen
-from ktui._tui.actions.command import NO_ARGUMENT, CommandError
-from ktui._tui.actions.commands import BY_WORD, Command
-from ktui._tui.actions.resource_types import KINDS
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.frozen import frozen
+from ktui.tui.actions.command import NO_ARGUMENT, CommandError
+from ktui.tui.actions.commands import BY_WORD, Command
+from ktui.tui.actions.resource_types import KINDS
 
 MAX_COMPLETIONS: Final = 40
 _MAX_SUGGESTIONS: Final = 2
@@ -50,7 +50,7 @@ def _resolve(word: str, argument: str) -> tuple[Command, str]:
 
     Raises CommandError with suggestions if the word is unknown or ambiguous.
     """
-    from ktui._tui.actions.search import find_by_synonym, search
+    from ktui.tui.actions.search import find_by_synonym, search
 
     if argument and (command := find_by_synonym(f"{word} {argument}")):
         return command, ""
@@ -113,7 +113,7 @@ def completions(
 
 def _complete_word(start: str, offered: list[tuple[str, ...]]) -> list[str]:
     """Return the commands that have a word with this prefix. If there are none, search synonyms and descriptions."""
-    from ktui._tui.actions.search import Match, search
+    from ktui.tui.actions.search import Match, search
 
     if found := [words[0] for words in offered if any(word.startswith(start) for word in words)]:
         return found
@@ -139,7 +139,7 @@ def _complete_theme(snapshot: ClusterSnapshot, start: str) -> Iterator[str]:
     """Return the theme names that start with the prefix."""
     from textual.theme import BUILTIN_THEMES
 
-    from ktui._tui.themes.palettes import OWN_THEMES
+    from ktui.tui.themes.palettes import OWN_THEMES
 
     del snapshot
     return (name for name in (*OWN_THEMES, *BUILTIN_THEMES) if name.startswith(start))

@@ -8,13 +8,13 @@ from typing import TYPE_CHECKING, Any, cast
 from textual import events
 from textual.worker import Worker
 
-from ktui._tui.actions.command import Command
-from ktui._tui.actions.selection import Selection
-from ktui._tui.application.notifications import NotifyingApp
-from ktui._widgets.output.ordered_keys import OrderedKeysApp
+from ktui.tui.actions.command import Command
+from ktui.tui.actions.selection import Selection
+from ktui.tui.application.notifications import NotifyingApp
+from ktui.widgets.output.ordered_keys import OrderedKeysApp
 
 if TYPE_CHECKING:
-    from ktui._tui.dialogs.host import DialogHost
+    from ktui.tui.dialogs.host import DialogHost
 
 
 class DialogMixin(OrderedKeysApp[Any], NotifyingApp):
@@ -29,13 +29,13 @@ class DialogMixin(OrderedKeysApp[Any], NotifyingApp):
 
     def open_change(self, command: Command, chosen: Selection) -> None:
         """Start a worker that opens the dialog for a change to the selection."""
-        from ktui._tui.dialogs.opening import open_change
+        from ktui.tui.dialogs.opening import open_change
 
         self.start_dialog_worker(open_change(cast("DialogHost", self), command, chosen), command.name)
 
     def toggle_lock(self) -> None:
         """Start a worker that locks changes or opens the dialog to unlock them."""
-        from ktui._tui.dialogs.unlock import toggle_lock
+        from ktui.tui.dialogs.unlock import toggle_lock
 
         self.start_dialog_worker(toggle_lock(cast("DialogHost", self)), "lock")
 

@@ -9,14 +9,14 @@ from typing import Any, Protocol
 
 from textual.theme import BUILTIN_THEMES
 
-from ktui._adapters.common.running_work import running_work
-from ktui._tui.actions.command import CommandError
-from ktui._tui.actions.commands import BY_NAME, EXPORT_FORMATS, Command
-from ktui._tui.actions.page_stack import Location, PageStack
-from ktui._tui.actions.resource_types import resolve_command
-from ktui._tui.actions.screens import BY_NAME as SCREENS
-from ktui._tui.actions.selection import Selection
-from ktui._tui.application.availability import (
+from ktui.adapters.common.running_work import running_work
+from ktui.tui.actions.command import CommandError
+from ktui.tui.actions.commands import BY_NAME, EXPORT_FORMATS, Command
+from ktui.tui.actions.page_stack import Location, PageStack
+from ktui.tui.actions.resource_types import resolve_command
+from ktui.tui.actions.screens import BY_NAME as SCREENS
+from ktui.tui.actions.selection import Selection
+from ktui.tui.application.availability import (
     HasView,
     available_commands,
     disabled_reason,
@@ -26,18 +26,18 @@ from ktui._tui.application.availability import (
     unavailable_reason,
     usage_instructions,
 )
-from ktui._tui.application.command_line import ParsedCommand
-from ktui._tui.application.replay_handlers import replay_handlers, request_replay, seek
-from ktui._tui.console.feed_calls import run_on_feed
-from ktui._tui.console.state import PACE_STEP, ConsoleState
-from ktui._tui.lists.partition_name import named_partition
-from ktui._tui.resources.page_tabs import page_at
-from ktui._tui.screen_names import ScreenName
-from ktui._tui.text.formats import size_with_unit
-from ktui._tui.themes.palettes import OWN_THEMES
-from ktui._tui.tty.unexpected_errors import log_unexpected_error
-from ktui._tui.views.pages import load_view_class
-from ktui._widgets.bars.command_bar import CommandBar
+from ktui.tui.application.command_line import ParsedCommand
+from ktui.tui.application.replay_handlers import replay_handlers, request_replay, seek
+from ktui.tui.console.feed_calls import run_on_feed
+from ktui.tui.console.state import PACE_STEP, ConsoleState
+from ktui.tui.lists.partition_name import named_partition
+from ktui.tui.resources.page_tabs import page_at
+from ktui.tui.screen_names import ScreenName
+from ktui.tui.text.formats import size_with_unit
+from ktui.tui.themes.palettes import OWN_THEMES
+from ktui.tui.tty.unexpected_errors import log_unexpected_error
+from ktui.tui.views.pages import load_view_class
+from ktui.widgets.bars.command_bar import CommandBar
 
 _COPY_AGAIN_S = 5.0
 
@@ -202,7 +202,7 @@ class CommandDispatcher:
             self._host.show_keys()
 
     async def _pick_and_go(self, name: str) -> None:
-        from ktui._tui.application.picker import pick_location
+        from ktui.tui.application.picker import pick_location
 
         if (place := await pick_location(self._host.pages.view, name)) is not None:
             await self.go(place)
@@ -480,7 +480,7 @@ class CommandDispatcher:
 
     def _retry_zookeeper(self) -> None:
         """Allow the requests that the ZooKeeper guard withheld to be sent again, then refresh."""
-        from ktui._adapters.client.connections.blocking.guard import allow_retry
+        from ktui.adapters.client.connections.blocking.guard import allow_retry
 
         self._host.remark(allow_retry(self._host.state.snapshot.cluster_id))
         self._host.state.refresh()

@@ -8,8 +8,8 @@ from typing import Final, Protocol
 
 from textual.timer import Timer, TimerCallback
 
-from ktui._tui.console.state_mailbox import UpdateThrottle
-from ktui._tui.tty import terminal, unexpected_errors
+from ktui.tui.console.state_mailbox import UpdateThrottle
+from ktui.tui.tty import terminal, unexpected_errors
 
 PERIOD_S: Final = 1.0
 

@@ -8,13 +8,13 @@ from typing import Any
 
 from textual.app import App
 
-from ktui._tui.actions.permissions import documented_changes
-from ktui._tui.application.bindings import palette_entry
-from ktui._tui.application.dispatch import CommandDispatcher
-from ktui._tui.views.help.actions import other_actions, screen_actions
-from ktui._tui.views.help.menu import ActionMenu
-from ktui._tui.views.help.view import HelpScreen, help_lines
-from ktui._tui.views.view import View
+from ktui.tui.actions.permissions import documented_changes
+from ktui.tui.application.bindings import palette_entry
+from ktui.tui.application.dispatch import CommandDispatcher
+from ktui.tui.views.help.actions import other_actions, screen_actions
+from ktui.tui.views.help.menu import ActionMenu
+from ktui.tui.views.help.view import HelpScreen, help_lines
+from ktui.tui.views.view import View
 
 
 def open_help(app: App[Any], dispatch: CommandDispatcher, view: View, screen: str) -> None:

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from ktui._tui.actions.page_stack import Location
-from ktui._tui.actions.screens import BY_NAME as SCREENS
-from ktui._tui.console.state import ConsoleState
-from ktui._tui.text.rates_help import history_limit_warning
+from ktui.tui.actions.page_stack import Location
+from ktui.tui.actions.screens import BY_NAME as SCREENS
+from ktui.tui.console.state import ConsoleState
+from ktui.tui.text.rates_help import history_limit_warning
 
 
 class HistoryPins:

@@ -9,8 +9,8 @@ from typing import Any, Final
 from textual.app import App
 from textual.notifications import Notification
 
-from ktui._adapters.common.running_work import take_interruptions
-from ktui._tui.text.sanitise import safe
+from ktui.adapters.common.running_work import take_interruptions
+from ktui.tui.text.sanitise import safe
 
 TRANSIENT_TIMEOUT_S: Final = 5.0
 PERSISTENT_TIMEOUT_S: Final = 3600.0

@@ -10,17 +10,17 @@ from typing import Final, Protocol, cast
 from textual.command import DiscoveryHit, Hit, Provider
 from textual.content import Content
 
-from ktui._adapters.cluster.model import ClusterSnapshot
-from ktui._tui.actions.page_stack import Location, ScreenName
-from ktui._tui.actions.search import Match, search
-from ktui._tui.application.bindings import palette_entry
-from ktui._tui.application.dispatch import CommandDispatcher
-from ktui._tui.console.state import ConsoleState
-from ktui._tui.lists.partition_name import named_partition
-from ktui._tui.resources.topics import complete_topic_name, topic_location
-from ktui._tui.text.sanitise import safe
-from ktui._tui.themes.palettes import OWN_THEMES
-from ktui._tui.views.messages import Navigate
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.tui.actions.page_stack import Location, ScreenName
+from ktui.tui.actions.search import Match, search
+from ktui.tui.application.bindings import palette_entry
+from ktui.tui.application.dispatch import CommandDispatcher
+from ktui.tui.console.state import ConsoleState
+from ktui.tui.lists.partition_name import named_partition
+from ktui.tui.resources.topics import complete_topic_name, topic_location
+from ktui.tui.text.sanitise import safe
+from ktui.tui.themes.palettes import OWN_THEMES
+from ktui.tui.views.messages import Navigate
 
 MAX_TOPIC_RESULTS: Final = 20
 MAX_TOPICS_SCANNED: Final = 20_000

@@ -10,22 +10,22 @@ from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
 from textual.widget import Widget
 
-from ktui._tui.actions.commands import BY_NAME
-from ktui._tui.actions.page_stack import Location
-from ktui._tui.application.subject_line import subject_lines
-from ktui._tui.lists.name_filter import NameFilter
-from ktui._tui.lists.rebuild import InputPriority
-from ktui._tui.subject import Kind, subject_of
-from ktui._tui.text.sanitise import safe
-from ktui._tui.views.choices import Choice, find_choices
-from ktui._tui.views.messages import Say
-from ktui._tui.views.view import View
-from ktui._widgets.bars.key_bar import KeyBar
-from ktui._widgets.forms.dialog import Dialog
-from ktui._widgets.lines.lines_panel import LinesPanel
-from ktui._widgets.tables.big_table import HEADER_HEIGHT, BigTable
-from ktui._widgets.tables.rows import Row, TupleModel
-from ktui._widgets.text.cells import ColumnSpec, TextRun
+from ktui.tui.actions.commands import BY_NAME
+from ktui.tui.actions.page_stack import Location
+from ktui.tui.application.subject_line import subject_lines
+from ktui.tui.lists.name_filter import NameFilter
+from ktui.tui.lists.rebuild import InputPriority
+from ktui.tui.subject import Kind, subject_of
+from ktui.tui.text.sanitise import safe
+from ktui.tui.views.choices import Choice, find_choices
+from ktui.tui.views.messages import Say
+from ktui.tui.views.view import View
+from ktui.widgets.bars.key_bar import KeyBar
+from ktui.widgets.forms.dialog import Dialog
+from ktui.widgets.lines.lines_panel import LinesPanel
+from ktui.widgets.tables.big_table import HEADER_HEIGHT, BigTable
+from ktui.widgets.tables.rows import Row, TupleModel
+from ktui.widgets.text.cells import ColumnSpec, TextRun
 
 _MIN_ROWS: Final = 3
 

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from typing import Final
 
-from ktui._tui.console.state import ConsoleState
-from ktui._tui.text.names import short_name
-from ktui._widgets.lines.lines_panel import LinesPanel
-from ktui._widgets.lines.segments import StatusSegment
-from ktui._widgets.text.cells import TextRun, Tone
-from ktui._widgets.text.fitting import cut_start
+from ktui.tui.console.state import ConsoleState
+from ktui.tui.text.names import short_name
+from ktui.widgets.lines.lines_panel import LinesPanel
+from ktui.widgets.lines.segments import StatusSegment
+from ktui.widgets.text.cells import TextRun, Tone
+from ktui.widgets.text.fitting import cut_start
 
 _MIN_ROWS: Final = 3
 _MAX_ROWS: Final = 10

@@ -9,20 +9,20 @@ import importlib
 import threading
 from typing import Final
 
-from ktui._adapters.common.ui_priority import ScreenPriority
-from ktui._tui.actions.screens import BY_NAME, NUMBERED
-from ktui._tui.screen_names import ScreenName
+from ktui.adapters.common.ui_priority import ScreenPriority
+from ktui.tui.actions.screens import BY_NAME, NUMBERED
+from ktui.tui.screen_names import ScreenName
 
 MODULES: Final = (
     *dict.fromkeys(
-        f"ktui._tui.views.{view.rpartition('.')[0]}"
+        f"ktui.tui.views.{view.rpartition('.')[0]}"
         for screen in (*NUMBERED, BY_NAME[ScreenName.TOPIC])
         for view in (screen.view, screen.choice)
         if view
     ),
-    "ktui._tui.dialogs.quitting",
-    "ktui._tui.application.help",
-    "ktui._tui.dialogs.opening",
+    "ktui.tui.dialogs.quitting",
+    "ktui.tui.application.help",
+    "ktui.tui.dialogs.opening",
 )
 
 

@@ -6,13 +6,13 @@ import asyncio
 from collections.abc import Callable
 from typing import Final
 
-from ktui._adapters.common.errors import AdapterError
-from ktui._tui.actions.command import CommandError
-from ktui._tui.console.feed import PlayerPort
-from ktui._tui.console.recordings import open_recording_at, profile_recording_directory
-from ktui._tui.console.state import ConsoleState
-from ktui._tui.text.replay import out_of_range_message, parse_seek_target
-from ktui._tui.text.sanitise import safe
+from ktui.adapters.common.errors import AdapterError
+from ktui.tui.actions.command import CommandError
+from ktui.tui.console.feed import PlayerPort
+from ktui.tui.console.recordings import open_recording_at, profile_recording_directory
+from ktui.tui.console.state import ConsoleState
+from ktui.tui.text.replay import out_of_range_message, parse_seek_target
+from ktui.tui.text.sanitise import safe
 
 SKIP_S: Final = 10.0
 

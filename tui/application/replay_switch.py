@@ -6,9 +6,9 @@ from dataclasses import replace
 from typing import TYPE_CHECKING
 
 if TYPE_CHECKING:
-    from ktui._tui.application.app import KtuiApp
-    from ktui._tui.console.recordings import OpenedRecording
-    from ktui._tui.console.settings import ConsoleSettings
+    from ktui.tui.application.app import KtuiApp
+    from ktui.tui.console.recordings import OpenedRecording
+    from ktui.tui.console.settings import ConsoleSettings
 
 
 def run_with_replays(app: KtuiApp) -> KtuiApp:
@@ -27,10 +27,10 @@ def run_with_replays(app: KtuiApp) -> KtuiApp:
 
 def _create_replay_app(live: KtuiApp, past: OpenedRecording) -> KtuiApp:
     """Create a read-only replay application for a recording, with the live console's current settings."""
-    from ktui._adapters.groups.snapshot import NO_INTEREST
-    from ktui._adapters.recordings.replay_feed import ReplayFeed
-    from ktui._tui.actions.screens import BY_NAME as SCREENS
-    from ktui._tui.application.app import KtuiApp
+    from ktui.adapters.groups.snapshot import NO_INTEREST
+    from ktui.adapters.recordings.replay_feed import ReplayFeed
+    from ktui.tui.actions.screens import BY_NAME as SCREENS
+    from ktui.tui.application.app import KtuiApp
 
     state, screen = live.state, _root_screen(live)
     state.feed.look_at_groups(NO_INTEREST)
@@ -68,7 +68,7 @@ def _recreate_app(exited: KtuiApp) -> KtuiApp:
 
     A Textual application can run only once.
     """
-    from ktui._tui.application.app import KtuiApp
+    from ktui.tui.application.app import KtuiApp
 
     state = exited.state
     app = KtuiApp(state.feed, replace(_current_settings(exited), first_screen=_root_screen(exited)))

@@ -5,11 +5,11 @@ from __future__ import annotations
 import re
 from typing import Final
 
-from ktui._adapters.cluster.topics import TopicMap
-from ktui._tui.actions.screens import BY_NAME as SCREENS
-from ktui._tui.application.command_line import ParsedCommand
-from ktui._tui.lists.partition_name import named_partition
-from ktui._tui.resources.topics import complete_last_topic_name, complete_topic_name
+from ktui.adapters.cluster.topics import TopicMap
+from ktui.tui.actions.screens import BY_NAME as SCREENS
+from ktui.tui.application.command_line import ParsedCommand
+from ktui.tui.lists.partition_name import named_partition
+from ktui.tui.resources.topics import complete_last_topic_name, complete_topic_name
 
 _TOPIC_PATTERN: Final = re.compile(r"[\w.-]*[*?][\w.*?-]*")
 

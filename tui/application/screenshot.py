@@ -8,8 +8,8 @@ from typing import Any, Final
 
 from textual.app import App
 
-from ktui._tui.exports.new_files import write_new_files
-from ktui._tui.text.chart_data import file_stem
+from ktui.tui.exports.new_files import write_new_files
+from ktui.tui.text.chart_data import file_stem
 
 _FONTS: Final = re.compile(r"@font-face\s*\{.*?\}\s*", re.DOTALL)
 """The font rules in Textual's screenshots, which would make the viewer fetch fonts from a third party."""

@@ -11,16 +11,16 @@ from collections.abc import Iterator
 from dataclasses import replace
 from typing import TYPE_CHECKING, Final
 
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.live.state_publisher import ClusterState
-from ktui._tui.cells.rates import RateRenderer
-from ktui._tui.problems.verdict import health_verdict
-from ktui._tui.text.header import HeaderContext, age_line, header_segments
-from ktui._tui.tty import terminal
-from ktui._tui.tty.charset import Charset
-from ktui._tui.tty.size import terminal_size
-from ktui._tui.tty.splash import draw
-from ktui._tui.views.topics.rows import (
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.live.state_publisher import ClusterState
+from ktui.tui.cells.rates import RateRenderer
+from ktui.tui.problems.verdict import health_verdict
+from ktui.tui.text.header import HeaderContext, age_line, header_segments
+from ktui.tui.tty import terminal
+from ktui.tui.tty.charset import Charset
+from ktui.tui.tty.size import terminal_size
+from ktui.tui.tty.splash import draw
+from ktui.tui.views.topics.rows import (
     GREATEST_FIRST,
     TopicColumnWidths,
     TopicRowContext,
@@ -30,16 +30,16 @@ from ktui._tui.views.topics.rows import (
     initial_topic_index,
     title,
 )
-from ktui._tui.views.topics.spark_room import fitting_spark_width, keeping_optional_columns
-from ktui._widgets.lines.segments import arrange
-from ktui._widgets.tables.name_layout import lay_out_names
-from ktui._widgets.tables.names import TableNames
-from ktui._widgets.tables.table_lines import GUTTER, header_line, row_runs
-from ktui._widgets.text.cells import Line, TextRun, Tone
-from ktui._widgets.text.escapes import to_ansi
+from ktui.tui.views.topics.spark_room import fitting_spark_width, keeping_optional_columns
+from ktui.widgets.lines.segments import arrange
+from ktui.widgets.tables.name_layout import lay_out_names
+from ktui.widgets.tables.names import TableNames
+from ktui.widgets.tables.table_lines import GUTTER, header_line, row_runs
+from ktui.widgets.text.cells import Line, TextRun, Tone
+from ktui.widgets.text.escapes import to_ansi
 
 if TYPE_CHECKING:
-    from ktui._tui.console.settings import ConsoleSettings
+    from ktui.tui.console.settings import ConsoleSettings
 
 MIN_TERMINAL_SIZE: Final = (60, 15)
 """The minimum number of columns and lines that the console needs."""
@@ -78,8 +78,8 @@ class StartupPreview:
 
     def recognize_profiles(self, target: ConnectionConfig) -> None:
         """Show the profile that the cluster turns out to belong to, and its safeguards, as the console will."""
-        from ktui._adapters.changes.lock import WriteLock
-        from ktui._tui.console.settings import ConsoleSettings  # Slow, and most targets do not need it.
+        from ktui.adapters.changes.lock import WriteLock
+        from ktui.tui.console.settings import ConsoleSettings  # Slow, and most targets do not need it.
 
         header = self._header_context
         self._settings = ConsoleSettings(

@@ -6,11 +6,11 @@ from typing import Final
 
 from rich.cells import chop_cells
 
-from ktui._tui.subject import Kind, Subject
-from ktui._tui.text.sanitise import safe
-from ktui._widgets.lines.lines_panel import LinesPanel
-from ktui._widgets.text.cells import Line, TextRun, Tone
-from ktui._widgets.text.fitting import cell_width, text_width
+from ktui.tui.subject import Kind, Subject
+from ktui.tui.text.sanitise import safe
+from ktui.widgets.lines.lines_panel import LinesPanel
+from ktui.widgets.text.cells import Line, TextRun, Tone
+from ktui.widgets.text.fitting import cell_width, text_width
 
 _ALWAYS_FITS: Final = 16
 """The width of a name that no table has to shorten."""

@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from ktui._adapters.groups.snapshot import NO_INTEREST
-from ktui._tui.console.state import ConsoleState
-from ktui._tui.views.view import View
+from ktui.adapters.groups.snapshot import NO_INTEREST
+from ktui.tui.console.state import ConsoleState
+from ktui.tui.views.view import View
 
 
 class VisibleTopics:

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from ktui._adapters.cluster.model import ClusterSnapshot
-from ktui._adapters.cluster.problems.node_states import count_brokers_up
-from ktui._widgets.text.cells import TextRun, Tone
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.cluster.problems.node_states import count_brokers_up
+from ktui.widgets.text.cells import TextRun, Tone
 
 
 def is_outage(snapshot: ClusterSnapshot) -> bool:

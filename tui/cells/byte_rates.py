@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from typing import Final
 
-from ktui._adapters.common.formats import format_throughput
-from ktui._adapters.rates.keys import BytesRate, RateMethod
-from ktui._lower_bound import LowerBound
-from ktui._tui.text.formats import UNKNOWN, rate
-from ktui._widgets.text.cells import Cell, TextRun, Tone
+from ktui.adapters.common.formats import format_throughput
+from ktui.adapters.rates.keys import BytesRate, RateMethod
+from ktui.lower_bound import LowerBound
+from ktui.tui.text.formats import UNKNOWN, rate
+from ktui.widgets.text.cells import Cell, TextRun, Tone
 
 ESTIMATED: Final = " est."
 

@@ -6,8 +6,8 @@ from collections.abc import Sequence
 from dataclasses import replace
 from typing import Any
 
-from ktui._widgets.tables.rows import Row, cells_in_order
-from ktui._widgets.text.cells import Cell, ColumnSpec
+from ktui.widgets.tables.rows import Row, cells_in_order
+from ktui.widgets.text.cells import Cell, ColumnSpec
 
 
 class MainTable:

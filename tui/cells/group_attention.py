@@ -5,14 +5,14 @@ from __future__ import annotations
 from collections.abc import Mapping
 from functools import lru_cache
 
-from ktui._adapters.groups.health import has_members, is_recently_active
-from ktui._adapters.groups.model import EMPTY_STATES, GroupDetail, LagStatus
-from ktui._adapters.groups.verdict import group_status
-from ktui._adapters.problems.model import Severity
-from ktui._adapters.problems.tracker import ProblemsSnapshot
-from ktui._tui.cells.group_cells import state_cell
-from ktui._tui.cells.lag_cells import CATCHES_UP, NO_MEMBERS, is_behind, status_cell
-from ktui._widgets.text.cells import TextRun, Tone
+from ktui.adapters.groups.health import has_members, is_recently_active
+from ktui.adapters.groups.model import EMPTY_STATES, GroupDetail, LagStatus
+from ktui.adapters.groups.verdict import group_status
+from ktui.adapters.problems.model import Severity
+from ktui.adapters.problems.tracker import ProblemsSnapshot
+from ktui.tui.cells.group_cells import state_cell
+from ktui.tui.cells.lag_cells import CATCHES_UP, NO_MEMBERS, is_behind, status_cell
+from ktui.widgets.text.cells import TextRun, Tone
 
 
 @lru_cache(maxsize=1)

@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-from ktui._adapters.groups.model import EMPTY_STATES, GroupDetail, GroupListing
-from ktui._tui.cells.lag_cells import READING
-from ktui._tui.text.formats import UNKNOWN, number
-from ktui._tui.text.sanitise import safe
-from ktui._widgets.text.cells import TextRun, Tone
+from ktui.adapters.groups.model import EMPTY_STATES, GroupDetail, GroupListing
+from ktui.tui.cells.lag_cells import READING
+from ktui.tui.text.formats import UNKNOWN, number
+from ktui.tui.text.sanitise import safe
+from ktui.widgets.text.cells import TextRun, Tone
 
 
 def group_state(group: GroupListing, detail: GroupDetail | None) -> str | None:

@@ -6,9 +6,9 @@ from dataclasses import replace
 from math import inf
 from typing import Final
 
-from ktui._adapters.groups.consumed import as_consumed
-from ktui._adapters.groups.health import has_members
-from ktui._adapters.groups.model import (
+from ktui.adapters.groups.consumed import as_consumed
+from ktui.adapters.groups.health import has_members
+from ktui.adapters.groups.model import (
     NORMAL_TIME_LAG_S,
     PAST_STEPS,
     GroupDetail,
@@ -16,10 +16,10 @@ from ktui._adapters.groups.model import (
     LagStatus,
     LagTimeline,
 )
-from ktui._adapters.groups.verdict import group_status, stuck_before_first_commit
-from ktui._tui.text.formats import UNKNOWN, age, number, rate
-from ktui._widgets.charts.sparklines import Values, colour_sparkline, render_sparkline
-from ktui._widgets.text.cells import Cell, TextRun, Tone
+from ktui.adapters.groups.verdict import group_status, stuck_before_first_commit
+from ktui.tui.text.formats import UNKNOWN, age, number, rate
+from ktui.widgets.charts.sparklines import Values, colour_sparkline, render_sparkline
+from ktui.widgets.text.cells import Cell, TextRun, Tone
 
 READING: Final = "…"
 """The placeholder for a value that is still loading or has not been observed for long enough."""

@@ -5,14 +5,14 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Sequence
 from typing import Final
 
-from ktui._adapters.common.formats import counted
-from ktui._adapters.problems.model import Problem
-from ktui._tui.lists.impact import AffectedTopic, ImpactLevel, PartitionImpact
-from ktui._tui.text.names import short_name
-from ktui._tui.text.sanitise import safe
-from ktui._tui.text.saved_configs import probably_rejects_writes
-from ktui._widgets.text.cells import Align, Line, TextRun, Tone
-from ktui._widgets.text.fitting import cell_width, fit, text_width
+from ktui.adapters.common.formats import counted
+from ktui.adapters.problems.model import Problem
+from ktui.tui.lists.impact import AffectedTopic, ImpactLevel, PartitionImpact
+from ktui.tui.text.names import short_name
+from ktui.tui.text.sanitise import safe
+from ktui.tui.text.saved_configs import probably_rejects_writes
+from ktui.widgets.text.cells import Align, Line, TextRun, Tone
+from ktui.widgets.text.fitting import cell_width, fit, text_width
 
 LOSSES: Final = {
     ImpactLevel.OFFLINE: ("offline", Tone.BAD, "cannot be read or written"),

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from ktui._adapters.cluster.topics import TopicMap
-from ktui._adapters.common.formats import counted
-from ktui._tui.lists.selection import AllPartitions, PartitionIndex, SelectedPartitions
-from ktui._widgets.tables.names import NameList, NameParts
-from ktui._widgets.text.cells import Cell, TextRun, as_line
-from ktui._widgets.text.fitting import text_width
+from ktui.adapters.cluster.topics import TopicMap
+from ktui.adapters.common.formats import counted
+from ktui.tui.lists.selection import AllPartitions, PartitionIndex, SelectedPartitions
+from ktui.widgets.tables.names import NameList, NameParts
+from ktui.widgets.text.cells import Cell, TextRun, as_line
+from ktui.widgets.text.fitting import text_width
 
 
 def topic_names(topics: TopicMap) -> NameParts:

@@ -4,14 +4,14 @@ from __future__ import annotations
 
 from typing import Final
 
-from ktui._adapters.client.types import TopicPartition
-from ktui._adapters.cluster.partition_states import State, TopicSummary, offline_partitions
-from ktui._adapters.cluster.topics import TopicMap
-from ktui._adapters.groups.model import GroupDetail, GroupPartition
-from ktui._tui.cells.lag_cells import lag_cell, part_lag_cell
-from ktui._tui.text.formats import UNKNOWN, number
-from ktui._tui.text.partition_states import STATE_TEXTS, summary_text
-from ktui._widgets.text.cells import TextRun
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.cluster.partition_states import State, TopicSummary, offline_partitions
+from ktui.adapters.cluster.topics import TopicMap
+from ktui.adapters.groups.model import GroupDetail, GroupPartition
+from ktui.tui.cells.lag_cells import lag_cell, part_lag_cell
+from ktui.tui.text.formats import UNKNOWN, number
+from ktui.tui.text.partition_states import STATE_TEXTS, summary_text
+from ktui.widgets.text.cells import TextRun
 
 Offline = frozenset[TopicPartition]
 NONE_OFFLINE: Final[Offline] = frozenset()

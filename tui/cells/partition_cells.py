@@ -6,19 +6,19 @@ from collections.abc import Collection, Mapping
 from dataclasses import field, replace
 from enum import StrEnum
 
-from ktui._adapters.cluster.displaced_leaders import has_displaced_leader
-from ktui._adapters.cluster.elections import CandidatesByTopic
-from ktui._adapters.cluster.health import PartitionClass
-from ktui._adapters.cluster.model import Broker, BrokerState, ClusterSnapshot
-from ktui._adapters.cluster.partition_states import State, certain_first, partition_state
-from ktui._adapters.cluster.partitions import NO_LEADER, Partition
-from ktui._adapters.cluster.problems.node_states import NodeCondition, brokers_in
-from ktui._adapters.cluster.problems.stalls import Stalls
-from ktui._adapters.cluster.topics import Topic
-from ktui._frozen import frozen
-from ktui._tui.text.formats import UNKNOWN, ids
-from ktui._tui.text.node_states import stall_label
-from ktui._widgets.text.cells import Cell, TextRun, Tone
+from ktui.adapters.cluster.displaced_leaders import has_displaced_leader
+from ktui.adapters.cluster.elections import CandidatesByTopic
+from ktui.adapters.cluster.health import PartitionClass
+from ktui.adapters.cluster.model import Broker, BrokerState, ClusterSnapshot
+from ktui.adapters.cluster.partition_states import State, certain_first, partition_state
+from ktui.adapters.cluster.partitions import NO_LEADER, Partition
+from ktui.adapters.cluster.problems.node_states import NodeCondition, brokers_in
+from ktui.adapters.cluster.problems.stalls import Stalls
+from ktui.adapters.cluster.topics import Topic
+from ktui.frozen import frozen
+from ktui.tui.text.formats import UNKNOWN, ids
+from ktui.tui.text.node_states import stall_label
+from ktui.widgets.text.cells import Cell, TextRun, Tone
 
 GONE = "✕"
 """The suffix for a replica whose broker is not up, or whose log directory has failed."""

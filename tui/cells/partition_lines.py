@@ -5,21 +5,21 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Final, NamedTuple
 
-from ktui._adapters.cluster.health import CLASSES_WORST_FIRST, PartitionClass
-from ktui._adapters.cluster.partitions import partition_at
-from ktui._adapters.cluster.topics import Topic
-from ktui._tui.cells.partition_cells import (
+from ktui.adapters.cluster.health import CLASSES_WORST_FIRST, PartitionClass
+from ktui.adapters.cluster.partitions import partition_at
+from ktui.adapters.cluster.topics import Topic
+from ktui.tui.cells.partition_cells import (
     BrokerStates,
     describe_impact,
     isr_cell,
     leader_cell,
     replicas_cell,
 )
-from ktui._tui.text.formats import number
-from ktui._tui.text.names import short_partition
-from ktui._tui.text.partition_states import partition_state_text
-from ktui._widgets.text.cells import Cell, Line, TextRun, Tone, as_line
-from ktui._widgets.text.fitting import fit, fit_line
+from ktui.tui.text.formats import number
+from ktui.tui.text.names import short_partition
+from ktui.tui.text.partition_states import partition_state_text
+from ktui.widgets.text.cells import Cell, Line, TextRun, Tone, as_line
+from ktui.widgets.text.fitting import fit, fit_line
 
 WIDE: Final = 110
 _INDENT: Final = TextRun("   ")

@@ -11,17 +11,17 @@ from math import ceil, inf
 from statistics import median
 from typing import Final, NamedTuple
 
-from ktui._adapters.rates.changes import SHOWN_S
-from ktui._adapters.rates.keys import RateKey
-from ktui._adapters.rates.partition_history import MAX_FRAMES
-from ktui._adapters.rates.past.model import APPLICATIONS, PastTraffic
-from ktui._adapters.rates.periods import FRAME_S, Period, in_frames
-from ktui._adapters.rates.snapshot import RatesSnapshot
-from ktui._lower_bound import LowerBound
-from ktui._tui.cells.sparkline_heights import TOP, batch_records, dips, heights
-from ktui._tui.text.formats import age
-from ktui._widgets.charts.sparklines import Values, colour_sparkline, render_sparkline
-from ktui._widgets.text.cells import ColumnSpec, Line, TextRun, Tone
+from ktui.adapters.rates.changes import SHOWN_S
+from ktui.adapters.rates.keys import RateKey
+from ktui.adapters.rates.partition_history import MAX_FRAMES
+from ktui.adapters.rates.past.model import APPLICATIONS, PastTraffic
+from ktui.adapters.rates.periods import FRAME_S, Period, in_frames
+from ktui.adapters.rates.snapshot import RatesSnapshot
+from ktui.lower_bound import LowerBound
+from ktui.tui.cells.sparkline_heights import TOP, batch_records, dips, heights
+from ktui.tui.text.formats import age
+from ktui.widgets.charts.sparklines import Values, colour_sparkline, render_sparkline
+from ktui.widgets.text.cells import ColumnSpec, Line, TextRun, Tone
 
 _SPANS_S: Final = (30, 60, 120, 300, 600, SHOWN_S)
 _NO_PAST: Final = "no past"

@@ -6,15 +6,15 @@ from collections.abc import Iterable
 from itertools import dropwhile
 from typing import Final
 
-from ktui._adapters.rates.keys import ClusterKey, RateKey
-from ktui._adapters.rates.snapshot import EMPTY_RATES, RatesSnapshot
-from ktui._frozen import frozen
-from ktui._tui.cells.rate_sparklines import rate_cells, sparkline
-from ktui._tui.text.formats import rate
-from ktui._tui.text.past_traffic import backfilled_samples
-from ktui._tui.text.traffic_changes import change_mark
-from ktui._widgets.charts.sparklines import Values, peak, rate_column
-from ktui._widgets.text.cells import Align, Cell, ColumnSpec, TextRun, Tone
+from ktui.adapters.rates.keys import ClusterKey, RateKey
+from ktui.adapters.rates.snapshot import EMPTY_RATES, RatesSnapshot
+from ktui.frozen import frozen
+from ktui.tui.cells.rate_sparklines import rate_cells, sparkline
+from ktui.tui.text.formats import rate
+from ktui.tui.text.past_traffic import backfilled_samples
+from ktui.tui.text.traffic_changes import change_mark
+from ktui.widgets.charts.sparklines import Values, peak, rate_column
+from ktui.widgets.text.cells import Align, Cell, ColumnSpec, TextRun, Tone
 
 NUMBER_WIDTH: Final = 6
 RATE: Final = "rate"

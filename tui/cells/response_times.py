@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from typing import Final
 
-from ktui._adapters.latency.model import SLOW_MS, BrokerLatency
-from ktui._tui.text.latency import milliseconds
-from ktui._widgets.charts.sparklines import render_sparkline
-from ktui._widgets.text.cells import ColumnSpec, Line, TextRun, Tone
+from ktui.adapters.latency.model import SLOW_MS, BrokerLatency
+from ktui.tui.text.latency import milliseconds
+from ktui.widgets.charts.sparklines import render_sparkline
+from ktui.widgets.text.cells import ColumnSpec, Line, TextRun, Tone
 
 _NUMBER_WIDTH: Final = 5
 _MIN_TOP_MS: Final = 3 * SLOW_MS

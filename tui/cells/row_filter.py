@@ -5,13 +5,13 @@ from __future__ import annotations
 from collections.abc import Callable, Hashable, Sequence
 from typing import Final
 
-from ktui._adapters.common.steps import Steps
-from ktui._tui.lists.matching import Matcher
-from ktui._tui.lists.query import STATE
-from ktui._tui.lists.relations import PROBLEM
-from ktui._tui.subject import Subject
-from ktui._widgets.tables.rows import Row, RowModel
-from ktui._widgets.text.cells import Align, Cell, ColumnSpec, Tone, as_line, plain
+from ktui.adapters.common.steps import Steps
+from ktui.tui.lists.matching import Matcher
+from ktui.tui.lists.query import STATE
+from ktui.tui.lists.relations import PROBLEM
+from ktui.tui.subject import Subject
+from ktui.widgets.tables.rows import Row, RowModel
+from ktui.widgets.text.cells import Align, Cell, ColumnSpec, Tone, as_line, plain
 
 _IDENTIFIERS: Final = frozenset({"id", "partition", "leader", "broker", "producer", "coordinator"})
 """The keys of the columns whose numbers identify something instead of measuring it."""

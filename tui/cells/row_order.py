@@ -6,12 +6,12 @@ import re
 from collections.abc import Hashable, Sequence
 from typing import Any, Final, NamedTuple
 
-from ktui._adapters.common.steps import Steps, sorted_in_steps, step_chunks
-from ktui._tui.cells.row_filter import is_measurement
-from ktui._tui.cells.values import UNKNOWN_TEXTS, cell_value
-from ktui._tui.lists.name_filter import NameFilter
-from ktui._widgets.tables.rows import OrderedRows, Row, RowModel
-from ktui._widgets.text.cells import Cell, ColumnSpec, Tone, as_line, plain
+from ktui.adapters.common.steps import Steps, sorted_in_steps, step_chunks
+from ktui.tui.cells.row_filter import is_measurement
+from ktui.tui.cells.values import UNKNOWN_TEXTS, cell_value
+from ktui.tui.lists.name_filter import NameFilter
+from ktui.widgets.tables.rows import OrderedRows, Row, RowModel
+from ktui.widgets.text.cells import Cell, ColumnSpec, Tone, as_line, plain
 
 _SEVERITY: Final = {Tone.BAD: 2, Tone.WARN: 1}
 _DIGITS: Final = re.compile(r"([0-9]{1,18})")

@@ -8,9 +8,9 @@ from itertools import pairwise
 from statistics import median
 from typing import Final
 
-from ktui._adapters.rates.chance import FACTOR, runs_of, surprise
-from ktui._adapters.rates.periods import Period
-from ktui._widgets.charts.sparklines import Values
+from ktui.adapters.rates.chance import FACTOR, runs_of, surprise
+from ktui.adapters.rates.periods import Period
+from ktui.widgets.charts.sparklines import Values
 
 TOP: Final = 7
 _USUAL_HEIGHT: Final = 4

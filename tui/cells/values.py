@@ -9,10 +9,10 @@ from __future__ import annotations
 import re
 from typing import Final
 
-from ktui._tui.text.formats import DENIED, UNKNOWN, size
-from ktui._tui.text.sanitise import safe
-from ktui._tui.text.times import MAX_TIMESTAMP_S
-from ktui._widgets.text.cells import NO_VALUE, Align, Cell, ColumnSpec, TextRun, Tone, as_line, plain
+from ktui.tui.text.formats import DENIED, UNKNOWN, size
+from ktui.tui.text.sanitise import safe
+from ktui.tui.text.times import MAX_TIMESTAMP_S
+from ktui.widgets.text.cells import NO_VALUE, Align, Cell, ColumnSpec, TextRun, Tone, as_line, plain
 
 UNKNOWN_TEXTS: Final = frozenset({UNKNOWN, "…"})
 """The placeholders for a value that is unknown or still loading."""

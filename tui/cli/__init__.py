@@ -27,7 +27,7 @@ def main() -> None:
             return
     # Re-enabled once the command is known. Until then, only imports allocate, and they create no garbage.
     gc.disable()
-    from ktui._tui.cli.root import run
+    from ktui.tui.cli.root import run
 
     run()
 

@@ -8,14 +8,14 @@ from collections.abc import Iterator, Mapping, Sequence
 from contextlib import ExitStack, contextmanager, redirect_stdout
 from typing import TYPE_CHECKING, Any
 
-from ktui._adapters.changes.observer import OBSERVER, failure_of, is_unapplied
-from ktui._adapters.common.errors import NothingToDoError
-from ktui._tui.cli.ending import ON_END
-from ktui._tui.cli.exits import print_note
-from ktui._tui.cli.printing import print_change_result
+from ktui.adapters.changes.observer import OBSERVER, failure_of, is_unapplied
+from ktui.adapters.common.errors import NothingToDoError
+from ktui.tui.cli.ending import ON_END
+from ktui.tui.cli.exits import print_note
+from ktui.tui.cli.printing import print_change_result
 
 if TYPE_CHECKING:
-    from ktui._adapters.changes.plan import ChangeOutcome, ChangePlan
+    from ktui.adapters.changes.plan import ChangeOutcome, ChangePlan
 
 
 class ChangeReport:
@@ -87,7 +87,7 @@ def current_report() -> ChangeReport:
 
 def _effect(plan: ChangePlan, state: str) -> str:
     """Return the outcome's state, or "unknown" if a change that is done may have had no effect."""
-    from ktui._adapters.changes.registry import operation_for
+    from ktui.adapters.changes.registry import operation_for
 
     return (
         "unknown" if state == "done" and operation_for(plan.change).may_change_nothing(plan.change) else state
@@ -95,7 +95,7 @@ def _effect(plan: ChangePlan, state: str) -> str:
 
 
 def _plan_document(plan: ChangePlan) -> dict[str, object]:
-    from ktui._adapters.changes.registry import operation_for
+    from ktui.adapters.changes.registry import operation_for
 
     return {
         "operation": plan.operation,

@@ -8,12 +8,12 @@ from collections.abc import Callable, Iterator
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any, Final
 
-from ktui._adapters.authentication.server_properties import find_server_configs
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.common.relaunch import module_command
-from ktui._tui.cli.exits import report_internal_error
-from ktui._tui.cli.target import NO_ADDRESS, NO_CLUSTER_OPTIONS, is_on_command_line, target_from_options
-from ktui._tui.connect.choices import (
+from ktui.adapters.authentication.server_properties import find_server_configs
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.relaunch import module_command
+from ktui.tui.cli.exits import report_internal_error
+from ktui.tui.cli.target import NO_ADDRESS, NO_CLUSTER_OPTIONS, is_on_command_line, target_from_options
+from ktui.tui.connect.choices import (
     Choice,
     ChoiceLine,
     KeepCluster,
@@ -22,13 +22,13 @@ from ktui._tui.connect.choices import (
     UseServerConfig,
     UseTarget,
 )
-from ktui._tui.profiles.config import Config, read_config
-from ktui._tui.profiles.connection import parse_optional_tunnel
-from ktui._tui.text.sanitise import safe
-from ktui._tui.tty import terminal
+from ktui.tui.profiles.config import Config, read_config
+from ktui.tui.profiles.connection import parse_optional_tunnel
+from ktui.tui.text.sanitise import safe
+from ktui.tui.tty import terminal
 
 if TYPE_CHECKING:
-    from ktui._tui.profiles.profile import Profile
+    from ktui.tui.profiles.profile import Profile
 
 Options = dict[str, Any]
 _SANDBOX: Final = "run a local Kafka cluster"
@@ -55,9 +55,9 @@ def _run_picker(
 ) -> Choice:
     """Run the cluster picker and return the user's choice. Exits the process on quit or crash."""
     terminal.prepare()
-    from ktui._tui.application.notifications import show_interruptions
-    from ktui._tui.connect.app import ConnectApp
-    from ktui._tui.themes.palettes import resolve_appearance
+    from ktui.tui.application.notifications import show_interruptions
+    from ktui.tui.connect.app import ConnectApp
+    from ktui.tui.themes.palettes import resolve_appearance
 
     config = read_config()
     via = parse_optional_tunnel(given["via"]) if current is None else None

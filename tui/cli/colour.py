@@ -8,7 +8,7 @@ from typing import Final, TextIO
 
 import click
 
-from ktui._widgets.text.cells import Tone
+from ktui.widgets.text.cells import Tone
 
 _COLOURS: Final = {Tone.BAD: "red", Tone.WARN: "yellow", Tone.GOOD: "green", Tone.ACCENT: "cyan"}
 

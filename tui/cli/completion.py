@@ -9,9 +9,9 @@ from typing import Final
 import click
 from click.shell_completion import CompletionItem, get_completion_class
 
-from ktui._adapters.common.errors import ConfigError
-from ktui._tui.cli.help_pages import CliCommand
-from ktui._tui.cli.printing import print_lines
+from ktui.adapters.common.errors import ConfigError
+from ktui.tui.cli.help_pages import CliCommand
+from ktui.tui.cli.printing import print_lines
 
 VARIABLE: Final = "_KTUI_COMPLETE"
 SHELLS: Final = ("bash", "zsh", "fish")
@@ -115,7 +115,7 @@ def completion(shell: str) -> None:
 
 def complete_profile(_context: click.Context, _option: click.Parameter, begun: str) -> list[CompletionItem]:
     """Return the profile names that start with `begun`, or an empty list if `config.toml` cannot be read."""
-    from ktui._tui.profiles.config import read_config
+    from ktui.tui.profiles.config import read_config
 
     try:
         profiles = read_config().profiles

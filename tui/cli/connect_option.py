@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Final
 import click
 
 if TYPE_CHECKING:
-    from ktui._adapters.client.connections.config import ConnectionConfig
+    from ktui.adapters.client.connections.config import ConnectionConfig
 
 connect_option: Final = click.option(
     "--kafka-connect",
@@ -26,7 +26,7 @@ def with_connect(target: ConnectionConfig, typed: str | None) -> ConnectionConfi
     """
     if not typed:
         return target
-    from ktui._adapters.common.web_address import parse_web_addresses
+    from ktui.adapters.common.web_address import parse_web_addresses
 
     parsed = parse_web_addresses((typed,), "--kafka-connect: expected a URL such as http://connect:8083")
     known = {address.url: address for address in target.connect}

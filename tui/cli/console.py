@@ -6,32 +6,32 @@ import os
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any, Final, NoReturn
 
-from ktui._adapters.client.connections.cluster_options import options_with_zookeeper
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.common.addresses import parse_addresses
-from ktui._adapters.common.gc_tuning import MIN_OBJECTS_TO_FREEZE, freeze_allocations
-from ktui._adapters.common.suggestions import naming_cluster
-from ktui._tui.application.replay_switch import run_with_replays
-from ktui._tui.cli.cluster_switcher import ClusterSwitcher
-from ktui._tui.cli.connect_option import with_connect
-from ktui._tui.cli.connection_notes import connection_notes, print_missing_address_note
-from ktui._tui.cli.exits import ExitCode, print_error, report_internal_error
-from ktui._tui.cli.metrics_option import with_metrics
-from ktui._tui.cli.options import has_address, pop_connection_options, prepare_target, require_address
-from ktui._tui.profiles.config import Config, read_config
-from ktui._tui.text.sanitise import safe
-from ktui._tui.tty import terminal
-from ktui._tui.tty.charset import detect_charset
-from ktui._tui.tty.splash import first_frame
+from ktui.adapters.client.connections.cluster_options import options_with_zookeeper
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.addresses import parse_addresses
+from ktui.adapters.common.gc_tuning import MIN_OBJECTS_TO_FREEZE, freeze_allocations
+from ktui.adapters.common.suggestions import naming_cluster
+from ktui.tui.application.replay_switch import run_with_replays
+from ktui.tui.cli.cluster_switcher import ClusterSwitcher
+from ktui.tui.cli.connect_option import with_connect
+from ktui.tui.cli.connection_notes import connection_notes, print_missing_address_note
+from ktui.tui.cli.exits import ExitCode, print_error, report_internal_error
+from ktui.tui.cli.metrics_option import with_metrics
+from ktui.tui.cli.options import has_address, pop_connection_options, prepare_target, require_address
+from ktui.tui.profiles.config import Config, read_config
+from ktui.tui.text.sanitise import safe
+from ktui.tui.tty import terminal
+from ktui.tui.tty.charset import detect_charset
+from ktui.tui.tty.splash import first_frame
 
 if TYPE_CHECKING:
-    from ktui._adapters.changes.lock import WriteLock
-    from ktui._adapters.live.feed import Feed
-    from ktui._tui.application.app import KtuiApp
-    from ktui._tui.cli.choose_cluster import ClusterPicker
-    from ktui._tui.console.settings import ConsoleSettings
-    from ktui._tui.tty.base_app import BaseApp
-    from ktui._tui.tty.terminal import Stoppable
+    from ktui.adapters.changes.lock import WriteLock
+    from ktui.adapters.live.feed import Feed
+    from ktui.tui.application.app import KtuiApp
+    from ktui.tui.cli.choose_cluster import ClusterPicker
+    from ktui.tui.console.settings import ConsoleSettings
+    from ktui.tui.tty.base_app import BaseApp
+    from ktui.tui.tty.terminal import Stoppable
 
 _NOTE_TIMEOUT_S: Final = 20.0
 
@@ -43,7 +43,7 @@ def console(given: dict[str, Any]) -> int:
 
     def ask(current: ConnectionConfig | None) -> ConnectionConfig:
         """Show the cluster picker and return the chosen target."""
-        from ktui._tui.cli.choose_cluster import choose_target
+        from ktui.tui.cli.choose_cluster import choose_target
 
         return choose_target(connection, current=current)
 
@@ -54,11 +54,11 @@ def console(given: dict[str, Any]) -> int:
         print_missing_address_note(target)
         target = ask(None) if switcher is None else switcher.choose_first()
     if terminal.is_served():
-        from ktui._adapters.dlq.visitor_masks import VisitorMasks
+        from ktui.adapters.dlq.visitor_masks import VisitorMasks
 
         target = replace(target, visitor_masks=VisitorMasks)
     if given.get("schema_registry"):
-        from ktui._adapters.records.decoding.schemas import validate_registry_url
+        from ktui.adapters.records.decoding.schemas import validate_registry_url
 
         target = replace(target, schema_registry=validate_registry_url(given["schema_registry"]))
     return run_console(
@@ -127,7 +127,7 @@ def run_console(
             if others is not None:
                 others.mark_opened(feed, primary_address(target))
 
-            from ktui._tui.application.app import KtuiApp  # Slow, so it waits until validation has passed.
+            from ktui.tui.application.app import KtuiApp  # Slow, so it waits until validation has passed.
 
             settings = replace(
                 _build_settings(target, display_name, config, feed.lock),
@@ -150,7 +150,7 @@ def run_console(
 
 def _run_app(app: KtuiApp, target: ConnectionConfig, feed: Feed) -> KtuiApp:
     """Run the console, and then save the names that it has read for shell completion, unless it is served."""
-    from ktui._tui.cli.saved_names import save_names, save_topics  # Now, in case ktui is upgraded meanwhile.
+    from ktui.tui.cli.saved_names import save_names, save_topics  # Now, in case ktui is upgraded meanwhile.
 
     with naming_cluster(() if terminal.is_served() else options_with_zookeeper(target)):
         app = run_with_replays(app)
@@ -165,7 +165,7 @@ def _with_profiles(target: ConnectionConfig, config: Config) -> ConnectionConfig
     """Add the profiles whose cluster the target may turn out to be."""
     if not config.profiles:
         return target
-    from ktui._tui.profiles.safeguards import with_guarded_profiles
+    from ktui.tui.profiles.safeguards import with_guarded_profiles
 
     return with_guarded_profiles(target, config.profiles)
 
@@ -178,11 +178,11 @@ def _show_connection_notes(app: BaseApp[None], target: ConnectionConfig) -> None
 
 def _start_feed(target: ConnectionConfig, name: str, config: Config, *, has_topics: bool) -> Feed:
     """Start a feed that polls the cluster while the console loads, and draw its first results immediately."""
-    from ktui._adapters.live.feed import Feed
+    from ktui.adapters.live.feed import Feed
 
     feed = Feed(target)
     with feed.metadata_first():
-        from ktui._tui.application.startup_preview import create_startup_preview
+        from ktui.tui.application.startup_preview import create_startup_preview
 
         charset = detect_charset(config.wants_ascii)
         preview = create_startup_preview(
@@ -196,9 +196,9 @@ def _start_feed(target: ConnectionConfig, name: str, config: Config, *, has_topi
 
 def _build_settings(target: ConnectionConfig, name: str, config: Config, lock: WriteLock) -> ConsoleSettings:
     """Build the console settings that come from the target and the config, regardless of the first screen."""
-    from ktui._tui.actions import paths
-    from ktui._tui.console.settings import ConsoleSettings
-    from ktui._tui.themes.palettes import resolve_appearance
+    from ktui.tui.actions import paths
+    from ktui.tui.console.settings import ConsoleSettings
+    from ktui.tui.themes.palettes import resolve_appearance
 
     return ConsoleSettings(
         name=name,

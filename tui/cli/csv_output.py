@@ -35,9 +35,9 @@ def print_csv(columns: Sequence[str], documents: Iterable[Mapping[str, Any]]) ->
 
     Control characters are escaped only on a terminal, so that files and pipes get the exact values.
     """
-    from ktui._tui.cli.printing import print_lines
-    from ktui._tui.exports.csv_table import csv_lines
-    from ktui._tui.text.sanitise import safe
+    from ktui.tui.cli.printing import print_lines
+    from ktui.tui.exports.csv_table import csv_lines
+    from ktui.tui.text.sanitise import safe
 
     lines = csv_lines(columns, ([_field(document, column) for column in columns] for document in documents))
     print_lines(map(safe, lines) if sys.stdout.isatty() else lines)

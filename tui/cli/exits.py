@@ -11,7 +11,7 @@ from collections.abc import Awaitable, Callable, Coroutine
 from enum import IntEnum
 from typing import Any, Final, NoReturn
 
-from ktui._adapters.common.errors import (
+from ktui.adapters.common.errors import (
     AdapterError,
     GuardError,
     NothingToDoError,
@@ -20,12 +20,12 @@ from ktui._adapters.common.errors import (
     UnknownOutcomeError,
     WrongClusterError,
 )
-from ktui._adapters.common.partial_files import remove_partial_files
-from ktui._adapters.common.running_work import take_interruptions
-from ktui._adapters.live.advice import with_advice
-from ktui._tui.cli.fitting.width import fit_text
-from ktui._tui.text.sanitise import safe
-from ktui._tui.tty.installation import REPLACED_MESSAGE, was_replaced
+from ktui.adapters.common.partial_files import remove_partial_files
+from ktui.adapters.common.running_work import take_interruptions
+from ktui.adapters.live.advice import with_advice
+from ktui.tui.cli.fitting.width import fit_text
+from ktui.tui.text.sanitise import safe
+from ktui.tui.tty.installation import REPLACED_MESSAGE, was_replaced
 
 _SIGNAL_EXIT_BASE: Final = 128
 
@@ -74,8 +74,8 @@ def run_command(work: Callable[[], Coroutine[Any, Any, int | None]]) -> NoReturn
     """Run a command's coroutine, report any error and exit the process, without waiting for blocked threads."""
     import asyncio
 
-    from ktui._adapters.live.metadata_notes import MetadataNotes, collecting
-    from ktui._tui.cli.ending import ON_END
+    from ktui.adapters.live.metadata_notes import MetadataNotes, collecting
+    from ktui.tui.cli.ending import ON_END
 
     notes = MetadataNotes()
     failure: Exception | None = None
@@ -115,7 +115,7 @@ def _with_suggestion(error: AdapterError) -> str:
     message = with_advice(error)
     if not isinstance(error, RequestError):
         return message
-    from ktui._tui.cli.missing_names import suggestion_for
+    from ktui.tui.cli.missing_names import suggestion_for
 
     async def append_suggestion() -> None:
         nonlocal message
@@ -138,7 +138,7 @@ def report_internal_error(error: Exception) -> ExitCode:
     if was_replaced():
         print_error(REPLACED_MESSAGE)
         return ExitCode.NO_CONNECTION
-    from ktui._tui.tty.crash import report_crash
+    from ktui.tui.tty.crash import report_crash
 
     print_error(report_crash(error))
     return ExitCode.NO_CONNECTION

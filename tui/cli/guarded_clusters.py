@@ -7,18 +7,18 @@ import shlex
 from collections.abc import Callable
 from typing import TYPE_CHECKING
 
-from ktui._adapters.client.client import KafkaClient
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.client.connections.guarded_profiles import recognize, with_masks
-from ktui._adapters.cluster.topic_names import topic_name_error
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.common.topic_patterns import matches
-from ktui._tui.cli.exits import print_note
-from ktui._tui.profiles.location import default_config_path
+from ktui.adapters.client.client import KafkaClient
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.connections.guarded_profiles import recognize, with_masks
+from ktui.adapters.cluster.topic_names import topic_name_error
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.common.topic_patterns import matches
+from ktui.tui.cli.exits import print_note
+from ktui.tui.profiles.location import default_config_path
 
 if TYPE_CHECKING:
-    from ktui._adapters.live.broker_lookup import BrokerLookup
+    from ktui.adapters.live.broker_lookup import BrokerLookup
 
 Warn = Callable[[str], None]
 
@@ -27,8 +27,8 @@ def with_known_profiles(target: ConnectionConfig, warn: Warn = print_note) -> Co
     """Return the target with the profiles to recognize. A broken config file only gets a warning."""
     if not os.path.lexists(default_config_path()):
         return target
-    from ktui._tui.profiles.config import read_config
-    from ktui._tui.profiles.safeguards import with_guarded_profiles
+    from ktui.tui.profiles.config import read_config
+    from ktui.tui.profiles.safeguards import with_guarded_profiles
 
     try:
         return with_guarded_profiles(target, read_config().profiles)

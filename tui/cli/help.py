@@ -7,9 +7,9 @@ from typing import Final
 import click
 from click.shell_completion import CompletionItem
 
-from ktui._tui.cli.help_pages import CONNECTION_FLAGS, LOG_FLAGS, CliCommand, write_section
-from ktui._tui.cli.option_help import help_record
-from ktui._tui.cli.printing import print_lines
+from ktui.tui.cli.help_pages import CONNECTION_FLAGS, LOG_FLAGS, CliCommand, write_section
+from ktui.tui.cli.option_help import help_record
+from ktui.tui.cli.printing import print_lines
 
 _CONNECTION: Final = "connection"
 _CONNECTION_WORDS: Final = ((_CONNECTION,), ("connections",), ("options",), ("logging",), ("environment",))

@@ -9,9 +9,9 @@ from typing import Any, ClassVar, Final
 
 import click
 
-from ktui._tui.cli.context_keys import COMPLETION_HOOK, FORWARDED_ARG_COUNT
-from ktui._tui.cli.exits import print_note, write_error
-from ktui._tui.cli.option_values import given_values
+from ktui.tui.cli.context_keys import COMPLETION_HOOK, FORWARDED_ARG_COUNT
+from ktui.tui.cli.exits import print_note, write_error
+from ktui.tui.cli.option_values import given_values
 
 CONNECTION_FLAGS: Final = (
     "--bootstrap-server", "--command-config", "--server-config", "--profile", "--via", "--bootstrap-controller",
@@ -63,7 +63,7 @@ class CliCommand(click.Command):
         rest = super().parse_args(ctx, self.native_args(ctx, args))
         if not ctx.resilient_parsing:
             if rest and not takes_extra:
-                from ktui._tui.cli.guesses.errors import extra_arguments_error
+                from ktui.tui.cli.guesses.errors import extra_arguments_error
 
                 raise extra_arguments_error(ctx, command_path(ctx), rest)
             self._check_repeats(ctx, typed)
@@ -85,12 +85,12 @@ class CliCommand(click.Command):
         known = {flag for param in self.get_params(ctx) for flag in (*param.opts, *param.secondary_opts)}
         if all(match[0] in known for word in args if (match := _FLAG.match(word))):
             return args
-        from ktui._tui.cli.kafka_flags import translate_kafka_flags
+        from ktui.tui.cli.kafka_flags import translate_kafka_flags
 
         return translate_kafka_flags(ctx, command_path(ctx), args)
 
     def format_options(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
-        from ktui._tui.cli.option_help import help_record
+        from ktui.tui.cli.option_help import help_record
 
         options = [param for param in self.get_params(ctx) if isinstance(param, click.Option)]
         by_flag = {flag: option for option in options for flag in option.opts}
@@ -107,7 +107,7 @@ class CliCommand(click.Command):
             formatter.write(f"\nRun 'ktui help connection' for {kinds} options.\n")
 
     def format_epilog(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
-        from ktui._tui.cli.examples import example_lines
+        from ktui.tui.cli.examples import example_lines
 
         with formatter.section("Examples"):
             # Not wrapped, so that each example can be copied.
@@ -140,7 +140,7 @@ class CommandGroup(CliCommand, click.Group):
     ) -> tuple[str | None, click.Command | None, list[str]]:
         name = args[0]
         if not ctx.resilient_parsing and not name.startswith("-") and self.get_command(ctx, name) is None:
-            from ktui._tui.cli.suggestions import unknown_command_message
+            from ktui.tui.cli.suggestions import unknown_command_message
 
             names = {**{known: known for known in self.list_commands(ctx)}, **self.aliases}
             raise click.UsageError(unknown_command_message(name, names, ctx.command_path), ctx)

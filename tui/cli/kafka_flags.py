@@ -13,8 +13,8 @@ from typing import Final, NamedTuple
 
 import click
 
-from ktui._tui.cli.guesses.flags import ALIASES, IMPLIED, SHORT_FLAGS, general_hint
-from ktui._tui.cli.kafka_hints import equivalent_hint
+from ktui.tui.cli.guesses.flags import ALIASES, IMPLIED, SHORT_FLAGS, general_hint
+from ktui.tui.cli.kafka_hints import equivalent_hint
 
 
 class _Token(NamedTuple):

@@ -10,8 +10,8 @@ from pathlib import Path
 from typing import Final
 
 from ktui import __version__
-from ktui._adapters.common.errors import ConfigError
-from ktui._tui.profiles.redaction import redact_config
+from ktui.adapters.common.errors import ConfigError
+from ktui.tui.profiles.redaction import redact_config
 
 log = logging.getLogger("ktui")
 

@@ -7,10 +7,10 @@ from typing import TYPE_CHECKING, Final
 
 import click
 
-from ktui._adapters.common.errors import ConfigError
+from ktui.adapters.common.errors import ConfigError
 
 if TYPE_CHECKING:
-    from ktui._adapters.client.connections.config import ConnectionConfig
+    from ktui.adapters.client.connections.config import ConnectionConfig
 
 metrics_option: Final = click.option(
     "--broker-metrics",
@@ -24,7 +24,7 @@ def with_metrics(target: ConnectionConfig, text: str | None) -> ConnectionConfig
     """Return the target with the option's URLs in place of the profile's. Raises ConfigError if one is invalid."""
     if not text:
         return target
-    from ktui._adapters.common.metrics_urls import check_template, parse_broker_urls
+    from ktui.adapters.common.metrics_urls import check_template, parse_broker_urls
 
     text = text.strip()
     try:

@@ -10,12 +10,12 @@ from typing import Final
 
 import click
 
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.common.errors import RequestError
-from ktui._tui.cli.context_keys import TARGET
-from ktui._tui.cli.suggestions import did_you_mean, similar_names
-from ktui._tui.text.sanitise import safe
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.common.errors import RequestError
+from ktui.tui.cli.context_keys import TARGET
+from ktui.tui.cli.suggestions import did_you_mean, similar_names
+from ktui.tui.text.sanitise import safe
 
 LOOKUP_TIMEOUT_S: Final = 3.0
 """The maximum time by which looking up a suggestion may delay the exit."""
@@ -53,7 +53,7 @@ async def suggestion_for(error: RequestError) -> str:
     if not typed:
         return ""
     # Imported before the clock starts: on a busy machine, loading it can take longer than the lookup.
-    import_module("ktui._adapters.live.oneshot")
+    import_module("ktui.adapters.live.oneshot")
     async with asyncio.timeout(LOOKUP_TIMEOUT_S):
         existing = await _fetch_existing_names(context.meta[TARGET], placeholder)
     missing = [name for name in typed if name not in existing]
@@ -78,13 +78,13 @@ def _mentions_name(message: str, name: str) -> bool:
 
 async def _fetch_existing_names(target: ConnectionConfig, placeholder: str) -> Collection[str]:
     """Fetch the names of all topics or groups that the principal may describe."""
-    from ktui._adapters.live.oneshot import open_cluster
-    from ktui._adapters.polling.scope import ALL_TOPICS, BROKERS
+    from ktui.adapters.live.oneshot import open_cluster
+    from ktui.adapters.polling.scope import ALL_TOPICS, BROKERS
 
     async with open_cluster(target, scope=ALL_TOPICS if placeholder == _TOPIC else BROKERS) as cluster:
         snapshot = await cluster.connected(with_names=placeholder == _TOPIC)
         if placeholder == _TOPIC:
             return {topic.name for topic in snapshot.topics}
-        from ktui._adapters.groups.oneshot import GroupReader
+        from ktui.adapters.groups.oneshot import GroupReader
 
         return await GroupReader(cluster.pool, snapshot, timeout_s=LOOKUP_TIMEOUT_S).list_all()

@@ -7,7 +7,7 @@ from typing import Final
 
 import click
 
-from ktui._tui.cli.param_types import Seconds
+from ktui.tui.cli.param_types import Seconds
 
 _RANGE: Final = r"(?:[\d.]+<=?)?x[<>]=?[\d.]+"
 _UNITS: Final = (("d", 86_400), ("h", 3_600), ("m", 60))

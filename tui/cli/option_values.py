@@ -7,7 +7,7 @@ from copy import copy
 
 import click
 
-from ktui._tui.cli.context_keys import ROOT_ARGUMENTS
+from ktui.tui.cli.context_keys import ROOT_ARGUMENTS
 
 
 def given_values(

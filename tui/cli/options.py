@@ -10,17 +10,17 @@ from typing import TYPE_CHECKING, Any, Final, TypeVar
 import click
 from click.core import ParameterSource
 
-from ktui._adapters.common.errors import ConfigError
-from ktui._tui.cli.connect_option import connect_option
-from ktui._tui.cli.context_keys import CHANGE_JSON, DRY_RUN, TARGET
-from ktui._tui.cli.log_options import LOG_OPTIONS
-from ktui._tui.cli.param_types import Seconds
-from ktui._tui.tty.charset import ASCII_VARIABLE
+from ktui.adapters.common.errors import ConfigError
+from ktui.tui.cli.connect_option import connect_option
+from ktui.tui.cli.context_keys import CHANGE_JSON, DRY_RUN, TARGET
+from ktui.tui.cli.log_options import LOG_OPTIONS
+from ktui.tui.cli.param_types import Seconds
+from ktui.tui.tty.charset import ASCII_VARIABLE
 
 if TYPE_CHECKING:
     from click.shell_completion import CompletionItem
 
-    from ktui._adapters.client.connections.config import ConnectionConfig
+    from ktui.adapters.client.connections.config import ConnectionConfig
 
 R = TypeVar("R")
 
@@ -29,7 +29,7 @@ def complete_profile_lazily(
     context: click.Context, option: click.Parameter, begun: str
 ) -> list[CompletionItem]:
     """Complete a profile name, importing the completion module only when it is needed."""
-    from ktui._tui.cli.completion import complete_profile
+    from ktui.tui.cli.completion import complete_profile
 
     return complete_profile(context, option, begun)
 
@@ -199,8 +199,8 @@ def connection_options(command: Callable[..., R]) -> Callable[..., R]:
     @wraps(command)
     def with_target(**given: Any) -> R:
         """Build the target from the options, authenticate to its tunnel if it has one, and call the command."""
-        from ktui._adapters.client.connections.cluster_options import cluster_options
-        from ktui._adapters.common.suggestions import naming_cluster
+        from ktui.adapters.client.connections.cluster_options import cluster_options
+        from ktui.adapters.common.suggestions import naming_cluster
 
         context = click.get_current_context()
         _reject_other_meanings(context)
@@ -230,15 +230,15 @@ def _reject_other_meanings(context: click.Context) -> None:
         value = context.params.get(name) or ""
         is_typed = context.get_parameter_source(name) is ParameterSource.COMMANDLINE
         if is_typed and (value.isdecimal() or "=" in value):
-            from ktui._tui.cli.guesses.errors import check_short_option
+            from ktui.tui.cli.guesses.errors import check_short_option
 
             check_short_option(context, flag, value)
 
 
 def _run_change(command: Callable[..., R], target: ConnectionConfig, given: dict[str, Any]) -> R:
     """Call a command that can make changes, with the profiles that may guard its cluster."""
-    from ktui._tui.cli.change_report import current_report, reporting_changes
-    from ktui._tui.cli.guarded_clusters import with_known_profiles
+    from ktui.tui.cli.change_report import current_report, reporting_changes
+    from ktui.tui.cli.guarded_clusters import with_known_profiles
 
     with reporting_changes():
         if given.pop(CHANGE_JSON, False):
@@ -282,9 +282,9 @@ def prepare_target(taken: dict[str, Any]) -> ConnectionConfig:
     """Start the log, then validate the connection options and build the target. Raises ConfigError if they are
     invalid.
     """
-    from ktui._tui.cli.connection_notes import print_connection_notes
-    from ktui._tui.cli.log import start_log
-    from ktui._tui.cli.target import target_from_options
+    from ktui.tui.cli.connection_notes import print_connection_notes
+    from ktui.tui.cli.log import start_log
+    from ktui.tui.cli.target import target_from_options
 
     start_log(taken["log_file"], taken["log_level"])
     if taken["read_only"] and taken["allow_writes"]:
@@ -305,7 +305,7 @@ def require_address(target: ConnectionConfig) -> ConnectionConfig:
     if has_address(target):
         return target
     if target.command_config:
-        from ktui._tui.cli.target import with_file_addresses
+        from ktui.tui.cli.target import with_file_addresses
 
         return with_file_addresses(target)
     raise ConfigError(

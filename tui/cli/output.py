@@ -11,7 +11,7 @@ from collections.abc import Iterable
 from functools import partial
 from typing import Final
 
-from ktui._adapters.common import daemon_thread
+from ktui.adapters.common import daemon_thread
 
 POLL_INTERVAL_S: Final = 0.5
 _STDOUT_FD: Final = 1

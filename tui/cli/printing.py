@@ -8,12 +8,12 @@ import signal
 import sys
 from collections.abc import Iterable, Iterator, Mapping
 
-from ktui._adapters.cluster.model import CERTIFICATE, CUT_OFF_FAULT, LISTED_AS_PROBLEMS, ReadFailure
-from ktui._tui.cli.exits import SignalError, print_error, print_note
-from ktui._tui.cli.fitting.width import fit_text, output_width
-from ktui._tui.text.advertised import merge_unreachable
-from ktui._tui.text.sanitise import safe
-from ktui._tui.text.unsupported import unsupported_names, unsupported_note
+from ktui.adapters.cluster.model import CERTIFICATE, CUT_OFF_FAULT, LISTED_AS_PROBLEMS, ReadFailure
+from ktui.tui.cli.exits import SignalError, print_error, print_note
+from ktui.tui.cli.fitting.width import fit_text, output_width
+from ktui.tui.text.advertised import merge_unreachable
+from ktui.tui.text.sanitise import safe
+from ktui.tui.text.unsupported import unsupported_names, unsupported_note
 
 
 def print_lines(lines: Iterable[str], *, end: str = "\n") -> None:

@@ -6,12 +6,12 @@ from typing import TYPE_CHECKING, Any, Final
 
 import click
 
-from ktui._tui.cli.csv_output import csv_option, print_csv
-from ktui._tui.cli.exits import print_error
-from ktui._tui.cli.help_pages import CommandGroup
+from ktui.tui.cli.csv_output import csv_option, print_csv
+from ktui.tui.cli.exits import print_error
+from ktui.tui.cli.help_pages import CommandGroup
 
 if TYPE_CHECKING:
-    from ktui._tui.profiles.profile import Profile
+    from ktui.tui.profiles.profile import Profile
 
 _CSV_COLUMNS: Final = (
     "name", "environment", "changes", "bootstrap_servers", "bootstrap_controllers", "zookeeper", "cluster_id",
@@ -33,9 +33,9 @@ def list_profiles(*, as_json: bool, as_csv: bool) -> None:
     Connects to nothing, and reads no secrets. To check the clusters, run 'ktui status --all-profiles'. To select a
     profile, use -p NAME or set KTUI_PROFILE.
     """
-    from ktui._tui.cli.printing import print_json, print_lines
-    from ktui._tui.cli.text_table import table_lines
-    from ktui._tui.profiles.config import read_config
+    from ktui.tui.cli.printing import print_json, print_lines
+    from ktui.tui.cli.text_table import table_lines
+    from ktui.tui.profiles.config import read_config
 
     config = read_config()
     selected = (click.get_current_context().find_root().obj or {}).get("profile")
@@ -52,7 +52,7 @@ def list_profiles(*, as_json: bool, as_csv: bool) -> None:
 
 def _document(profile: Profile, selected: str | None) -> dict[str, Any]:
     """Return the settings that cannot hold a secret, as a tunnel's command or a URL can."""
-    from ktui._adapters.client.connections.config import ConnectionConfig
+    from ktui.adapters.client.connections.config import ConnectionConfig
 
     is_locked = ConnectionConfig(
         environment=profile.environment, allows_writes=profile.allows_writes
@@ -71,7 +71,7 @@ def _document(profile: Profile, selected: str | None) -> dict[str, Any]:
 
 
 def _row(document: dict[str, Any]) -> list[str]:
-    from ktui._tui.text.sanitise import safe
+    from ktui.tui.text.sanitise import safe
 
     addresses = document["bootstrap_servers"] or document["bootstrap_controllers"]
     address = ",".join(addresses) or f"ZooKeeper {document['zookeeper']}"

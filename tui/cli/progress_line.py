@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import shutil
 
-from ktui._tui.cli.exits import write_error
+from ktui.tui.cli.exits import write_error
 
 
 class ProgressLine:

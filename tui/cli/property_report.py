@@ -9,13 +9,13 @@ from typing import Final
 
 import click
 
-from ktui._adapters.authentication.client_file import ClientFile, is_read_once
-from ktui._adapters.authentication.property_uses import Activity, PropertyUse, Use
-from ktui._adapters.authentication.tls_restrictions import TlsRestrictions
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.common.errors import ConfigError
-from ktui._tui.cli.help_pages import command_path
-from ktui._tui.text.sanitise import safe
+from ktui.adapters.authentication.client_file import ClientFile, is_read_once
+from ktui.adapters.authentication.property_uses import Activity, PropertyUse, Use
+from ktui.adapters.authentication.tls_restrictions import TlsRestrictions
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.errors import ConfigError
+from ktui.tui.cli.help_pages import command_path
+from ktui.tui.text.sanitise import safe
 
 _MAX_UNKNOWN_NAMES: Final = 5
 _ACTIVITIES: Final = {
@@ -75,7 +75,7 @@ def _sources(target: ConnectionConfig) -> dict[str, tuple[PropertyUse, ...]]:
         and (path := target.zk_config or target.server_config)
         and not is_read_once(Path(path))
     ):
-        from ktui._adapters.zookeeper.connection.zk_config import load_target_zk_config
+        from ktui.adapters.zookeeper.connection.zk_config import load_target_zk_config
 
         with contextlib.suppress(ConfigError):
             if (tls := load_target_zk_config(target).tls) and tls.restrictions:

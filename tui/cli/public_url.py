@@ -6,7 +6,7 @@ import re
 from typing import Final, NamedTuple
 from urllib.parse import urlsplit
 
-from ktui._adapters.common.errors import ConfigError
+from ktui.adapters.common.errors import ConfigError
 
 _DEFAULT_PORTS: Final = {"http": 80, "https": 443}
 _HOSTNAME: Final = re.compile(r"[\w.:-]+")

@@ -7,11 +7,11 @@ from typing import Any, Final
 
 import click
 
-from ktui._tui.cli.context_keys import DRY_RUN, VALIDATE_ONLY
-from ktui._tui.cli.context_keys import FORWARDED_ARG_COUNT as FORWARDED_ARG_COUNT
-from ktui._tui.cli.context_keys import ROOT_ARGUMENTS as ROOT_ARGUMENTS
-from ktui._tui.cli.help_pages import CliCommand
-from ktui._tui.cli.option_values import given_values
+from ktui.tui.cli.context_keys import DRY_RUN, VALIDATE_ONLY
+from ktui.tui.cli.context_keys import FORWARDED_ARG_COUNT as FORWARDED_ARG_COUNT
+from ktui.tui.cli.context_keys import ROOT_ARGUMENTS as ROOT_ARGUMENTS
+from ktui.tui.cli.help_pages import CliCommand
+from ktui.tui.cli.option_values import given_values
 
 _PREVIEW_FLAGS: Final = {"--dry-run": DRY_RUN, "--validate-only": VALIDATE_ONLY}
 _REPEATABLE_FLAGS: Final = frozenset({

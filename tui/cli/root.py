@@ -14,14 +14,14 @@ import click
 from click.core import ParameterSource
 
 from ktui import __version__
-from ktui._adapters.common.errors import AdapterError
-from ktui._adapters.common.gc_tuning import collect_rarely, collect_with_short_pauses
-from ktui._tui.cli.context_keys import COMPLETION_HOOK, FORWARDED_ARG_COUNT, ROOT_ARGUMENTS
-from ktui._tui.cli.exits import exit_code_for, exit_process, print_error, report_internal_error
-from ktui._tui.cli.help_pages import CommandGroup, command_path, write_section
-from ktui._tui.cli.metrics_option import metrics_option
-from ktui._tui.cli.options import VIEWING_OPTIONS, add_connection_options, ascii_option, with_options
-from ktui._tui.cli.screens import SCREENS, SYNONYMS
+from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.common.gc_tuning import collect_rarely, collect_with_short_pauses
+from ktui.tui.cli.context_keys import COMPLETION_HOOK, FORWARDED_ARG_COUNT, ROOT_ARGUMENTS
+from ktui.tui.cli.exits import exit_code_for, exit_process, print_error, report_internal_error
+from ktui.tui.cli.help_pages import CommandGroup, command_path, write_section
+from ktui.tui.cli.metrics_option import metrics_option
+from ktui.tui.cli.options import VIEWING_OPTIONS, add_connection_options, ascii_option, with_options
+from ktui.tui.cli.screens import SCREENS, SYNONYMS
 
 _CONSOLE_OPTIONS: Final = (
     click.option(
@@ -127,7 +127,7 @@ class LazyGroup(CommandGroup):
 
     def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:
         if ctx.resilient_parsing:
-            from ktui._tui.cli.completing.values import add_completions
+            from ktui.tui.cli.completing.values import add_completions
 
             ctx.meta[COMPLETION_HOOK] = add_completions
         ctx.meta[ROOT_ARGUMENTS] = self.native_args(ctx, list(args))
@@ -144,7 +144,7 @@ class LazyGroup(CommandGroup):
         if args[0] in _ONE_SHOT:
             collect_rarely()
         if not ctx.resilient_parsing and not self._names_command(ctx, args):
-            from ktui._tui.cli.guesses.commands import interpret
+            from ktui.tui.cli.guesses.commands import interpret
 
             args = interpret(ctx, args)
         name, command, rest = super().resolve_command(ctx, args)
@@ -164,7 +164,7 @@ class LazyGroup(CommandGroup):
         if cmd_name not in _MODULES:
             return None
         command: click.Command = getattr(
-            importlib.import_module(f"ktui._tui.cli.{_MODULES[cmd_name]}"), cmd_name
+            importlib.import_module(f"ktui.tui.cli.{_MODULES[cmd_name]}"), cmd_name
         )
         return command
 
@@ -194,7 +194,7 @@ def _create_root_callback() -> Callable[..., int | None]:
         if context.invoked_subcommand is not None:
             context.obj = given
             return None
-        from ktui._tui.cli.console import console
+        from ktui.tui.cli.console import console
 
         return console(given)
 
@@ -287,7 +287,7 @@ def run() -> None:
     except (
         SystemExit
     ) as exit_request:  # raised by click after completion, or when the help goes to a closed pipe
-        from ktui._tui.cli.output import has_reader
+        from ktui.tui.cli.output import has_reader
 
         exit_process(int(exit_request.code or 0) if has_reader() else 0)
     except Exception as error:  # noqa: BLE001 - it is reported
@@ -297,7 +297,7 @@ def run() -> None:
 
 def _format_click_error(error: click.ClickException) -> str:
     """Format a click error on one line, with pointers to what works and to the help."""
-    from ktui._tui.cli.guesses.errors import explain
+    from ktui.tui.cli.guesses.errors import explain
 
     context = getattr(error, "ctx", None)
     hint = f" (see {context.command_path} --help)" if context is not None else ""

@@ -11,8 +11,8 @@ from typing import TYPE_CHECKING, Final, Literal
 import platformdirs
 
 if TYPE_CHECKING:
-    from ktui._adapters.client.connections.config import ConnectionConfig
-    from ktui._adapters.cluster.model import ClusterSnapshot
+    from ktui.adapters.client.connections.config import ConnectionConfig
+    from ktui.adapters.cluster.model import ClusterSnapshot
 
 Kind = Literal["topics", "groups"]
 MAX_FILES: Final = 200
@@ -40,7 +40,7 @@ def save_names(target: ConnectionConfig, kind: Kind, names: Iterable[str]) -> No
         elif path.read_bytes() == data:
             path.touch()
             return
-        from ktui._adapters.common.atomic_file import write_atomically  # Most runs have nothing to write.
+        from ktui.adapters.common.atomic_file import write_atomically  # Most runs have nothing to write.
 
         write_atomically(path, data, mode=0o600, sync=False)
 

@@ -11,14 +11,14 @@ from typing import Any, Final
 
 import click
 
-from ktui._adapters.common.addresses import is_loopback
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.common.extras import requires_extra
-from ktui._adapters.common.relaunch import module_command
-from ktui._tui.cli.connect_option import with_connect
-from ktui._tui.cli.guarded_clusters import warn_of_unmasked_visitors
-from ktui._tui.cli.help_pages import CliCommand
-from ktui._tui.cli.options import (
+from ktui.adapters.common.addresses import is_loopback
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.common.extras import requires_extra
+from ktui.adapters.common.relaunch import module_command
+from ktui.tui.cli.connect_option import with_connect
+from ktui.tui.cli.guarded_clusters import warn_of_unmasked_visitors
+from ktui.tui.cli.help_pages import CliCommand
+from ktui.tui.cli.options import (
     VIEWING_OPTIONS,
     add_connection_options,
     pop_connection_options,
@@ -26,8 +26,8 @@ from ktui._tui.cli.options import (
     require_address,
     with_options,
 )
-from ktui._tui.cli.public_url import parse_public_url
-from ktui._tui.cli.target import without_environment
+from ktui.tui.cli.public_url import parse_public_url
+from ktui.tui.cli.target import without_environment
 
 _TOGGLE_FLAGS: Final = {"live_log": ("--live-log", "--no-live-log")}
 _FILE_OPTIONS: Final = ("command_config", "controller_command_config", "zk_config", "server_config")
@@ -77,7 +77,7 @@ def serve(host: str, port: int, *, allow_remote: bool, public_url: str | None = 
     target = prepare_target(connection)
     with_connect(require_address(target), given["connect"])
     if given["schema_registry"]:
-        from ktui._adapters.records.decoding.schemas import validate_registry_url
+        from ktui.adapters.records.decoding.schemas import validate_registry_url
 
         validate_registry_url(given["schema_registry"])
     for name in _FILE_OPTIONS:
@@ -92,7 +92,7 @@ def serve(host: str, port: int, *, allow_remote: bool, public_url: str | None = 
             "--allow-remote to allow remote access."
         )
     try:
-        from ktui._tui.cli.web_server import ConsoleServer
+        from ktui.tui.cli.web_server import ConsoleServer
     except ImportError:
         raise ConfigError(f"The web view {requires_extra('serve')}") from None
     warn_of_unmasked_visitors(target)

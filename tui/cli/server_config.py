@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import replace
 
-from ktui._adapters.authentication.security import KerberosLogin, PasswordLogin, Security
-from ktui._adapters.authentication.server_properties import ServerProperties
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.zookeeper.connection.zk_sasl import unusable_reason
+from ktui.adapters.authentication.security import KerberosLogin, PasswordLogin, Security
+from ktui.adapters.authentication.server_properties import ServerProperties
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.zookeeper.connection.zk_sasl import unusable_reason
 
 
 def with_server_config(target: ConnectionConfig, path: str) -> ConnectionConfig:

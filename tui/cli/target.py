@@ -9,14 +9,14 @@ from typing import TYPE_CHECKING, Any, Final
 import click
 from click.core import ParameterSource
 
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.common.addresses import parse_addresses
-from ktui._adapters.common.errors import ConfigError
-from ktui._tui.profiles.connection import parse_optional_tunnel, profile_connection_config
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.addresses import parse_addresses
+from ktui.adapters.common.errors import ConfigError
+from ktui.tui.profiles.connection import parse_optional_tunnel, profile_connection_config
 
 if TYPE_CHECKING:
-    from ktui._adapters.tunnels.tunnel import Tunnel
-    from ktui._tui.profiles.profile import Profile
+    from ktui.adapters.tunnels.tunnel import Tunnel
+    from ktui.tui.profiles.profile import Profile
 
 ADDRESSES: Final = ("bootstrap_server", "bootstrap_controller", "zookeeper", "server_config")
 NO_ADDRESS: Final = dict.fromkeys((*ADDRESSES, "command_config", "controller_command_config", "zk_config"))
@@ -54,7 +54,7 @@ def with_file_addresses(target: ConnectionConfig) -> ConnectionConfig:
     """Take the brokers from the client properties if nothing else names them. Raises ConfigError."""
     if target.bootstrap_servers or target.zookeeper or not target.command_config:
         return target
-    from ktui._adapters.authentication.client_file import ClientFile
+    from ktui.adapters.authentication.client_file import ClientFile
 
     return replace(target, bootstrap_servers=ClientFile(target.command_config).bootstrap_servers())
 
@@ -64,7 +64,7 @@ def _target_with_server_config(profile: Profile | None, given: dict[str, Any]) -
 
     A profile adds its guards and masks, but only the command line can send the broker's credentials elsewhere.
     """
-    from ktui._tui.cli.server_config import with_server_config
+    from ktui.tui.cli.server_config import with_server_config
 
     options = {**given, "server_config": None}
     if profile is None:
@@ -78,7 +78,7 @@ def _target_with_server_config(profile: Profile | None, given: dict[str, Any]) -
 
 
 def _load_profile(name: str) -> Profile:
-    from ktui._tui.profiles.config import read_config
+    from ktui.tui.profiles.config import read_config
 
     return read_config().profile(name)
 

@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from ktui._tui.cli.colour import colourise
-from ktui._tui.cli.fitting.layout import GAP, Column
-from ktui._tui.cli.fitting.prose import printed_width
-from ktui._tui.cli.fitting.table import fitted_lines, fitted_row
-from ktui._tui.cli.fitting.width import output_width
-from ktui._widgets.tables.rows import Row
-from ktui._widgets.text.cells import ColumnSpec, Tone, plain
+from ktui.tui.cli.colour import colourise
+from ktui.tui.cli.fitting.layout import GAP, Column
+from ktui.tui.cli.fitting.prose import printed_width
+from ktui.tui.cli.fitting.table import fitted_lines, fitted_row
+from ktui.tui.cli.fitting.width import output_width
+from ktui.widgets.tables.rows import Row
+from ktui.widgets.text.cells import ColumnSpec, Tone, plain
 
 
 def table_lines(

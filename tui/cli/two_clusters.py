@@ -8,16 +8,16 @@ from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
 import click
 
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.common.errors import AdapterError, ConfigError, WrongClusterError
-from ktui._adapters.live.advice import with_advice
-from ktui._tui.cli.options import complete_profile_lazily, has_address, validate_profile_name, with_options
-from ktui._tui.cli.target import ADDRESSES, is_on_command_line
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.errors import AdapterError, ConfigError, WrongClusterError
+from ktui.adapters.live.advice import with_advice
+from ktui.tui.cli.options import complete_profile_lazily, has_address, validate_profile_name, with_options
+from ktui.tui.cli.target import ADDRESSES, is_on_command_line
 
 if TYPE_CHECKING:
     from contextlib import AsyncExitStack
 
-    from ktui._adapters.topic_diff.side import Side
+    from ktui.adapters.topic_diff.side import Side
 
 _ONE_CLUSTER_OPTIONS: Final = (*ADDRESSES, "profile", "command_config", "via", "expect_cluster_id")
 
@@ -74,9 +74,9 @@ def _display_name(config: ConnectionConfig) -> str:
 
 
 def _from_profile(flag: str, name: str, given: ConnectionConfig) -> NamedCluster:
-    from ktui._tui.cli.connection_notes import print_connection_notes
-    from ktui._tui.profiles.config import read_config
-    from ktui._tui.profiles.connection import profile_connection_config
+    from ktui.tui.cli.connection_notes import print_connection_notes
+    from ktui.tui.profiles.config import read_config
+    from ktui.tui.profiles.connection import profile_connection_config
 
     profiles = read_config()
     try:
@@ -92,7 +92,7 @@ def _from_profile(flag: str, name: str, given: ConnectionConfig) -> NamedCluster
 
 async def open_named(stack: AsyncExitStack, cluster: NamedCluster) -> Side:
     """Open a cluster. An error names it, and never has exit code 1, which these commands keep for their findings."""
-    from ktui._adapters.live.sides import open_side
+    from ktui.adapters.live.sides import open_side
 
     try:
         return await open_side(stack, *cluster)

@@ -18,15 +18,15 @@ from aiohttp import web
 from textual_serve.app_service import AppService
 from textual_serve.server import Server
 
-from ktui._adapters.common.addresses import is_loopback
-from ktui._adapters.common.errors import ConfigError
-from ktui._tui.actions import paths
-from ktui._tui.actions.page_stack import Location
-from ktui._tui.cli.public_url import PublicUrl
-from ktui._tui.cli.screens import SCREENS
-from ktui._tui.tty.charset import ASCII_VARIABLE
+from ktui.adapters.common.addresses import is_loopback
+from ktui.adapters.common.errors import ConfigError
+from ktui.tui.actions import paths
+from ktui.tui.actions.page_stack import Location
+from ktui.tui.cli.public_url import PublicUrl
+from ktui.tui.cli.screens import SCREENS
+from ktui.tui.tty.charset import ASCII_VARIABLE
 
-_log = logging.getLogger("ktui.tui.cli.web_server")
+_log = logging.getLogger(__name__)
 
 _MAX_SIZE: Final = {"width": 1000, "height": 300}
 """The maximum terminal size in cells, larger than any real display. The console keeps a buffer of the requested size.

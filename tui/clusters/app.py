@@ -12,29 +12,29 @@ from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
 from textual.message import Message
 
-from ktui._frozen import frozen
-from ktui._tui.actions.commands import BY_NAME, key_text
-from ktui._tui.application.heartbeat import Heartbeat
-from ktui._tui.application.notifications import NotifyingApp
-from ktui._tui.clusters.board import ClusterBoard
-from ktui._tui.clusters.known import KnownClusters
-from ktui._tui.clusters.page import ClusterListData, ScrollPosition, render_page
-from ktui._tui.clusters.status_text import HEALTH_SYMBOLS, status_detail, status_line
-from ktui._tui.clusters.summary import ClusterHealth, ClusterSummary, worst_first
-from ktui._tui.connect.choices import KeepCluster, UseTarget
-from ktui._tui.console.settings import ConsoleAppearance
-from ktui._tui.console.state_mailbox import UpdateThrottle
-from ktui._tui.text.application_rate import split_produce_rate
-from ktui._tui.text.sanitise import safe
-from ktui._tui.text.times import TimeFormatter
-from ktui._tui.themes.themed_app import ThemedApp
-from ktui._tui.tty import terminal
-from ktui._widgets.bars.command_bar import CommandBar
-from ktui._widgets.bars.filter_bar import FilterBar
-from ktui._widgets.bars.key_bar import KeyBar
-from ktui._widgets.forms.confirm import Notice
-from ktui._widgets.text.cells import TextRun, Tone, line, plain
-from ktui._widgets.text.fitting import fit, text_width
+from ktui.frozen import frozen
+from ktui.tui.actions.commands import BY_NAME, key_text
+from ktui.tui.application.heartbeat import Heartbeat
+from ktui.tui.application.notifications import NotifyingApp
+from ktui.tui.clusters.board import ClusterBoard
+from ktui.tui.clusters.known import KnownClusters
+from ktui.tui.clusters.page import ClusterListData, ScrollPosition, render_page
+from ktui.tui.clusters.status_text import HEALTH_SYMBOLS, status_detail, status_line
+from ktui.tui.clusters.summary import ClusterHealth, ClusterSummary, worst_first
+from ktui.tui.connect.choices import KeepCluster, UseTarget
+from ktui.tui.console.settings import ConsoleAppearance
+from ktui.tui.console.state_mailbox import UpdateThrottle
+from ktui.tui.text.application_rate import split_produce_rate
+from ktui.tui.text.sanitise import safe
+from ktui.tui.text.times import TimeFormatter
+from ktui.tui.themes.themed_app import ThemedApp
+from ktui.tui.tty import terminal
+from ktui.widgets.bars.command_bar import CommandBar
+from ktui.widgets.bars.filter_bar import FilterBar
+from ktui.widgets.bars.key_bar import KeyBar
+from ktui.widgets.forms.confirm import Notice
+from ktui.widgets.text.cells import TextRun, Tone, line, plain
+from ktui.widgets.text.fitting import fit, text_width
 
 _MEANINGS: Final = {
     ClusterHealth.RED: "critical: clients cannot read or write",
@@ -308,7 +308,7 @@ class ClustersApp(NotifyingApp, ThemedApp[NextAction]):
 
     def action_new(self) -> None:
         """Show the form that creates a profile for a new cluster."""
-        from ktui._tui.connect.form import ConnectForm
+        from ktui.tui.connect.form import ConnectForm
 
         config = self._known.config
         form = ConnectForm(config.path, frozenset(config.profiles), is_profile=True)

@@ -9,12 +9,12 @@ from textual.message import Message
 from textual.strip import Strip
 from textual.widget import Widget
 
-from ktui._tui.clusters.page import PageLine
-from ktui._widgets.tables.regions import line_regions
-from ktui._widgets.text.cells import SELECTED_MARK, Line, TextRun, Tone
-from ktui._widgets.text.fitting import fit_line
-from ktui._widgets.text.painting import build_strip
-from ktui._widgets.text.tones import ToneStyles, tone_css
+from ktui.tui.clusters.page import PageLine
+from ktui.widgets.tables.regions import line_regions
+from ktui.widgets.text.cells import SELECTED_MARK, Line, TextRun, Tone
+from ktui.widgets.text.fitting import fit_line
+from ktui.widgets.text.painting import build_strip
+from ktui.widgets.text.tones import ToneStyles, tone_css
 
 
 class ClusterBoard(Widget):

@@ -9,11 +9,11 @@ from collections.abc import Iterator
 from itertools import groupby
 from typing import Final
 
-from ktui._adapters.problems.model import Severity
-from ktui._adapters.watch.day import DAY_S, MAX_GAP_S, HealthState
-from ktui._tui.clusters.summary import ClusterSummary
-from ktui._tui.text.times import TimeFormatter
-from ktui._widgets.text.cells import Line, TextRun, Tone
+from ktui.adapters.problems.model import Severity
+from ktui.adapters.watch.day import DAY_S, MAX_GAP_S, HealthState
+from ktui.tui.clusters.summary import ClusterSummary
+from ktui.tui.text.times import TimeFormatter
+from ktui.widgets.text.cells import Line, TextRun, Tone
 
 _CELLS: Final = {
     None: TextRun("·", Tone.RULE),

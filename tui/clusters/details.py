@@ -4,20 +4,20 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from ktui._adapters.problems.model import Problem, SuggestedAction
-from ktui._tui.clusters.rows import figures
-from ktui._tui.clusters.status_text import LOGIN_PROMPT, last_seen
-from ktui._tui.clusters.summary import ClusterHealth, ClusterSummary
-from ktui._tui.problems.descriptions import SEVERITY_SIGN, SEVERITY_TONE, next_step, problem_title
-from ktui._tui.problems.lines import KeyLookup, next_step_phrase, short_effect
-from ktui._tui.problems.verdict import format_unknown_areas
-from ktui._tui.text.events import describe_consequences, describe_outcome, event_group_title, event_group_tone
-from ktui._tui.text.names import short_name
-from ktui._tui.text.sanitise import safe
-from ktui._tui.text.times import TimeFormatter
-from ktui._widgets.panels.panel import Panel, PanelRow
-from ktui._widgets.text.cells import Line, TextRun, Tone
-from ktui._widgets.text.fitting import fit, text_width, wrap_line
+from ktui.adapters.problems.model import Problem, SuggestedAction
+from ktui.tui.clusters.rows import figures
+from ktui.tui.clusters.status_text import LOGIN_PROMPT, last_seen
+from ktui.tui.clusters.summary import ClusterHealth, ClusterSummary
+from ktui.tui.problems.descriptions import SEVERITY_SIGN, SEVERITY_TONE, next_step, problem_title
+from ktui.tui.problems.lines import KeyLookup, next_step_phrase, short_effect
+from ktui.tui.problems.verdict import format_unknown_areas
+from ktui.tui.text.events import describe_consequences, describe_outcome, event_group_title, event_group_tone
+from ktui.tui.text.names import short_name
+from ktui.tui.text.sanitise import safe
+from ktui.tui.text.times import TimeFormatter
+from ktui.widgets.panels.panel import Panel, PanelRow
+from ktui.widgets.text.cells import Line, TextRun, Tone
+from ktui.widgets.text.fitting import fit, text_width, wrap_line
 
 
 def cluster_panel(

@@ -6,14 +6,14 @@ import threading
 from collections.abc import Callable
 from dataclasses import replace
 
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.client.connections.guarded_profiles import with_masks
-from ktui._adapters.common.open_files import raise_open_file_limit
-from ktui._adapters.live.feed import Feed
-from ktui._tui.clusters.summary import ClusterSummary
-from ktui._tui.clusters.watched import WatchedCluster
-from ktui._tui.profiles.config import Config
-from ktui._tui.profiles.profile import Profile
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.connections.guarded_profiles import with_masks
+from ktui.adapters.common.open_files import raise_open_file_limit
+from ktui.adapters.live.feed import Feed
+from ktui.tui.clusters.summary import ClusterSummary
+from ktui.tui.clusters.watched import WatchedCluster
+from ktui.tui.profiles.config import Config
+from ktui.tui.profiles.profile import Profile
 
 
 class KnownClusters:

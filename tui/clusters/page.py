@@ -8,21 +8,21 @@ from typing import Final, NamedTuple
 
 from textual.geometry import Region
 
-from ktui._adapters.common.formats import counted
-from ktui._frozen import frozen
-from ktui._tui.clusters import rows
-from ktui._tui.clusters.day_bar import LEGEND, day_bar, hour_labels
-from ktui._tui.clusters.details import cluster_panel, others_panel
-from ktui._tui.clusters.summary import ClusterHealth, ClusterSummary
-from ktui._tui.clusters.watched import PERIOD_S
-from ktui._tui.problems.lines import KeyLookup
-from ktui._tui.text.formats import number
-from ktui._tui.text.names import short_name
-from ktui._tui.text.times import TimeFormatter
-from ktui._widgets.panels.panel import Panel, PlacedPanel, bottom_border, inner_width, row_text, top_border
-from ktui._widgets.tables.columns import PlacedColumn
-from ktui._widgets.text.cells import Line, TextRun, Tone
-from ktui._widgets.text.fitting import cell_width, cut_start, fit, fit_line
+from ktui.adapters.common.formats import counted
+from ktui.frozen import frozen
+from ktui.tui.clusters import rows
+from ktui.tui.clusters.day_bar import LEGEND, day_bar, hour_labels
+from ktui.tui.clusters.details import cluster_panel, others_panel
+from ktui.tui.clusters.summary import ClusterHealth, ClusterSummary
+from ktui.tui.clusters.watched import PERIOD_S
+from ktui.tui.problems.lines import KeyLookup
+from ktui.tui.text.formats import number
+from ktui.tui.text.names import short_name
+from ktui.tui.text.times import TimeFormatter
+from ktui.widgets.panels.panel import Panel, PlacedPanel, bottom_border, inner_width, row_text, top_border
+from ktui.widgets.tables.columns import PlacedColumn
+from ktui.widgets.text.cells import Line, TextRun, Tone
+from ktui.widgets.text.fitting import cell_width, cut_start, fit, fit_line
 
 HEADER_ROWS: Final = 3
 """The number of rows above the table: the title, a blank line and the column headings."""

@@ -5,28 +5,28 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Final
 
-from ktui._adapters.cluster.compatible import KAFKA_COMPATIBLE
-from ktui._adapters.cluster.model import ClusterSnapshot, Mode
-from ktui._adapters.cluster.problems.node_states import count_brokers_up
-from ktui._adapters.cluster.problems.quorum_lag import lagging_voters
-from ktui._adapters.problems.model import ProblemKind, Severity
-from ktui._tui.cells.lag_cells import is_behind
-from ktui._tui.cells.offline_lag import offline_in
-from ktui._tui.clusters.day_bar import day_bar
-from ktui._tui.clusters.status_text import HEALTH_SYMBOLS, status_detail, status_line
-from ktui._tui.clusters.summary import GROUP_PROBLEM_KINDS, ClusterSummary
-from ktui._tui.clusters.watched import HISTORY_MINUTES
-from ktui._tui.problems.descriptions import SEVERITY_SIGN, SEVERITY_TONE
-from ktui._tui.text.application_rate import split_produce_rate
-from ktui._tui.text.formats import UNKNOWN, number, rate
-from ktui._tui.text.labels import MODE_LABELS
-from ktui._tui.text.names import short_name
-from ktui._tui.text.sanitise import safe
-from ktui._tui.text.times import TimeFormatter
-from ktui._widgets.charts.sparklines import SparkShape, colour_sparkline, render_sparkline
-from ktui._widgets.tables.columns import PlacedColumn, lay_out
-from ktui._widgets.text.cells import Align, Cell, ColumnSpec, Line, TextRun, Tone
-from ktui._widgets.text.fitting import cut_start, fit_line, text_width
+from ktui.adapters.cluster.compatible import KAFKA_COMPATIBLE
+from ktui.adapters.cluster.model import ClusterSnapshot, Mode
+from ktui.adapters.cluster.problems.node_states import count_brokers_up
+from ktui.adapters.cluster.problems.quorum_lag import lagging_voters
+from ktui.adapters.problems.model import ProblemKind, Severity
+from ktui.tui.cells.lag_cells import is_behind
+from ktui.tui.cells.offline_lag import offline_in
+from ktui.tui.clusters.day_bar import day_bar
+from ktui.tui.clusters.status_text import HEALTH_SYMBOLS, status_detail, status_line
+from ktui.tui.clusters.summary import GROUP_PROBLEM_KINDS, ClusterSummary
+from ktui.tui.clusters.watched import HISTORY_MINUTES
+from ktui.tui.problems.descriptions import SEVERITY_SIGN, SEVERITY_TONE
+from ktui.tui.text.application_rate import split_produce_rate
+from ktui.tui.text.formats import UNKNOWN, number, rate
+from ktui.tui.text.labels import MODE_LABELS
+from ktui.tui.text.names import short_name
+from ktui.tui.text.sanitise import safe
+from ktui.tui.text.times import TimeFormatter
+from ktui.widgets.charts.sparklines import SparkShape, colour_sparkline, render_sparkline
+from ktui.widgets.tables.columns import PlacedColumn, lay_out
+from ktui.widgets.text.cells import Align, Cell, ColumnSpec, Line, TextRun, Tone
+from ktui.widgets.text.fitting import cut_start, fit_line, text_width
 
 GUTTER: Final = 3
 """The width of the left margin, which holds the selection mark, the health symbol and a space."""

@@ -4,18 +4,18 @@ from __future__ import annotations
 
 from typing import Final
 
-from ktui._adapters.common.formats import and_more
-from ktui._adapters.watch.day import HealthState
-from ktui._tui.clusters.summary import NEEDS_LOGIN, ClusterHealth, ClusterSummary, health_since
-from ktui._tui.problems.descriptions import describe_effect, problem_title
-from ktui._tui.problems.fitted_title import fit_problem_title
-from ktui._tui.problems.verdict import NOT_YET, format_unknown_areas, snoozed_root_problems
-from ktui._tui.text.formats import UNKNOWN, age, number
-from ktui._tui.text.sanitise import safe
-from ktui._tui.text.times import TimeFormatter
-from ktui._tui.text.verdict import OK_SYMBOL
-from ktui._widgets.text.cells import Line, TextRun, Tone
-from ktui._widgets.text.fitting import text_width
+from ktui.adapters.common.formats import and_more
+from ktui.adapters.watch.day import HealthState
+from ktui.tui.clusters.summary import NEEDS_LOGIN, ClusterHealth, ClusterSummary, health_since
+from ktui.tui.problems.descriptions import describe_effect, problem_title
+from ktui.tui.problems.fitted_title import fit_problem_title
+from ktui.tui.problems.verdict import NOT_YET, format_unknown_areas, snoozed_root_problems
+from ktui.tui.text.formats import UNKNOWN, age, number
+from ktui.tui.text.sanitise import safe
+from ktui.tui.text.times import TimeFormatter
+from ktui.tui.text.verdict import OK_SYMBOL
+from ktui.widgets.text.cells import Line, TextRun, Tone
+from ktui.widgets.text.fitting import text_width
 
 HEALTH_SYMBOLS: Final = {
     ClusterHealth.RED: TextRun("✕", Tone.BAD),

@@ -6,11 +6,11 @@ from dataclasses import field, replace
 from enum import IntEnum
 from typing import Final
 
-from ktui._adapters.live.state_publisher import ClusterState
-from ktui._adapters.problems.model import Problem, ProblemKind, Severity
-from ktui._adapters.problems.tracker import ProblemsSnapshot
-from ktui._adapters.watch.day import HealthHistory, HealthPeriod, HealthState
-from ktui._frozen import frozen
+from ktui.adapters.live.state_publisher import ClusterState
+from ktui.adapters.problems.model import Problem, ProblemKind, Severity
+from ktui.adapters.problems.tracker import ProblemsSnapshot
+from ktui.adapters.watch.day import HealthHistory, HealthPeriod, HealthState
+from ktui.frozen import frozen
 
 GROUP_PROBLEM_KINDS: Final = (
     ProblemKind.GROUP_STUCK,

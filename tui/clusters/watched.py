@@ -11,27 +11,27 @@ from dataclasses import replace
 from functools import partial
 from typing import Final
 
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.client.connections.guarded_profiles import with_safeguards
-from ktui._adapters.cluster.problems.brokers import check_cluster_unreachable
-from ktui._adapters.common.errors import (
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.connections.guarded_profiles import with_safeguards
+from ktui.adapters.cluster.problems.brokers import check_cluster_unreachable
+from ktui.adapters.common.errors import (
     AdapterError,
     AuthenticationError,
     PromptRequiredError,
     WrongClusterError,
 )
-from ktui._adapters.groups.first_read import unread_groups
-from ktui._adapters.groups.poller import IDLE_STEP_S
-from ktui._adapters.groups.schedule import MAX_CYCLE_S, MIN_CYCLE_S
-from ktui._adapters.groups.snapshot import NO_INTEREST
-from ktui._adapters.live.advice import with_advice
-from ktui._adapters.live.connect import LiveCluster
-from ktui._adapters.live.feed import Feed
-from ktui._adapters.live.oneshot import TOPICS
-from ktui._adapters.live.state_publisher import ClusterState
-from ktui._adapters.rates.keys import CLUSTER
-from ktui._adapters.watch.day import SAVE_INTERVAL_S, HealthHistory, read_health_history
-from ktui._tui.clusters.summary import (
+from ktui.adapters.groups.first_read import unread_groups
+from ktui.adapters.groups.poller import IDLE_STEP_S
+from ktui.adapters.groups.schedule import MAX_CYCLE_S, MIN_CYCLE_S
+from ktui.adapters.groups.snapshot import NO_INTEREST
+from ktui.adapters.live.advice import with_advice
+from ktui.adapters.live.connect import LiveCluster
+from ktui.adapters.live.feed import Feed
+from ktui.adapters.live.oneshot import TOPICS
+from ktui.adapters.live.state_publisher import ClusterState
+from ktui.adapters.rates.keys import CLUSTER
+from ktui.adapters.watch.day import SAVE_INTERVAL_S, HealthHistory, read_health_history
+from ktui.tui.clusters.summary import (
     HISTORY_STATES,
     INITIAL_POLL_S,
     NEEDS_LOGIN,
@@ -40,14 +40,14 @@ from ktui._tui.clusters.summary import (
     health_from_problems,
     merge_watcher_history,
 )
-from ktui._tui.console.snoozed_problems import SnoozedProblems, default_snooze_path
-from ktui._tui.problems.descriptions import problem_title
-from ktui._tui.profiles.connection import unattended_connection_config
-from ktui._tui.profiles.profile import Profile
-from ktui._tui.text.application_rate import split_produce_rate
-from ktui._tui.text.header import stale_age
+from ktui.tui.console.snoozed_problems import SnoozedProblems, default_snooze_path
+from ktui.tui.problems.descriptions import problem_title
+from ktui.tui.profiles.connection import unattended_connection_config
+from ktui.tui.profiles.profile import Profile
+from ktui.tui.text.application_rate import split_produce_rate
+from ktui.tui.text.header import stale_age
 
-log = logging.getLogger("ktui.tui.clusters.watched")
+log = logging.getLogger(__name__)
 
 PERIOD_S: Final = 10.0
 """The list's polling interval for data that a console polls every second."""

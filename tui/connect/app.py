@@ -14,19 +14,19 @@ from textual.binding import Binding, BindingType
 from textual.widgets import OptionList
 from textual.widgets.option_list import Option
 
-from ktui._adapters.authentication.server_properties import ServerProperties
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.tunnels.tunnel import Tunnel
-from ktui._tui.connect.choices import Choice, ChoiceLine, KeepCluster, UseServerConfig
-from ktui._tui.connect.form import ConnectForm
-from ktui._tui.connect.help import connect_help
-from ktui._tui.console.settings import ConsoleAppearance
-from ktui._tui.text.sanitise import safe
-from ktui._tui.themes.themed_app import ThemedApp
-from ktui._tui.tty import terminal
-from ktui._widgets.forms.dialog import Dialog
-from ktui._widgets.lines.lines_panel import LinesPanel
-from ktui._widgets.text.cells import TextRun, Tone, line
+from ktui.adapters.authentication.server_properties import ServerProperties
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.tunnels.tunnel import Tunnel
+from ktui.tui.connect.choices import Choice, ChoiceLine, KeepCluster, UseServerConfig
+from ktui.tui.connect.form import ConnectForm
+from ktui.tui.connect.help import connect_help
+from ktui.tui.console.settings import ConsoleAppearance
+from ktui.tui.text.sanitise import safe
+from ktui.tui.themes.themed_app import ThemedApp
+from ktui.tui.tty import terminal
+from ktui.widgets.forms.dialog import Dialog
+from ktui.widgets.lines.lines_panel import LinesPanel
+from ktui.widgets.text.cells import TextRun, Tone, line
 
 TITLE_WIDTH = 26
 _ERROR_DISPLAY_S = 30

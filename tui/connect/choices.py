@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._frozen import frozen
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.frozen import frozen
 
 
 @frozen

@@ -10,16 +10,16 @@ from typing import ClassVar, Final
 
 from textual.binding import Binding, BindingType
 
-from ktui._adapters.authentication.key_stores import StorePasswordError
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.errors import AdapterError, ConfigError, ConnectError, ConnectStep
-from ktui._adapters.live.advice import connection_advice, with_advice
-from ktui._adapters.live.detected_security import DetectedSecurity, detect_security
-from ktui._adapters.live.diagnostics import ClusterPermissionsCheck, ConnectionCheck, diagnose_cluster
-from ktui._adapters.tunnels.tunnel import Tunnel
-from ktui._tui.connect.choices import UseTarget
-from ktui._tui.connect.form_values import (
+from ktui.adapters.authentication.key_stores import StorePasswordError
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import AdapterError, ConfigError, ConnectError, ConnectStep
+from ktui.adapters.live.advice import connection_advice, with_advice
+from ktui.adapters.live.detected_security import DetectedSecurity, detect_security
+from ktui.adapters.live.diagnostics import ClusterPermissionsCheck, ConnectionCheck, diagnose_cluster
+from ktui.adapters.tunnels.tunnel import Tunnel
+from ktui.tui.connect.choices import UseTarget
+from ktui.tui.connect.form_values import (
     ADDRESS,
     CA_CERTIFICATE,
     CERTIFICATE,
@@ -32,20 +32,20 @@ from ktui._tui.connect.form_values import (
     prefilled_fields,
     validate_connection_form,
 )
-from ktui._tui.connect.help import connect_help
-from ktui._tui.connect.pasted import (
+from ktui.tui.connect.help import connect_help
+from ktui.tui.connect.pasted import (
     ConsentRequiredError,
     existing_file,
     is_plain_address,
     looks_like_server_config,
     parse_connection_text,
 )
-from ktui._tui.profiles.writing import add_profile
-from ktui._tui.text.sanitise import safe
-from ktui._widgets.forms.confirm import ConfirmName
-from ktui._widgets.forms.form import FormOutcome, FormScreen
-from ktui._widgets.forms.line_input import LineInput
-from ktui._widgets.text.cells import TextRun, Tone, line
+from ktui.tui.profiles.writing import add_profile
+from ktui.tui.text.sanitise import safe
+from ktui.widgets.forms.confirm import ConfirmName
+from ktui.widgets.forms.form import FormOutcome, FormScreen
+from ktui.widgets.forms.line_input import LineInput
+from ktui.widgets.text.cells import TextRun, Tone, line
 
 DETECTION_TIMEOUT_S: Final = 5.0
 _SERVER_CONFIG_WARNING: Final = (

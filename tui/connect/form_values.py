@@ -6,20 +6,20 @@ from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from typing import Any, Final
 
-from ktui._adapters.authentication.property_aliases import SYSTEM_CAS
-from ktui._adapters.authentication.security import Mechanism, TlsSettings
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.common.addresses import parse_addresses
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.common.masking import MASK
-from ktui._adapters.live.detected_security import DetectedSecurity, has_chroot
-from ktui._adapters.tunnels.tunnel import Tunnel
-from ktui._adapters.zookeeper.connection.ensemble import parse_ensemble
-from ktui._frozen import frozen
-from ktui._tui.connect.pasted import existing_file, parse_connection_text
-from ktui._tui.profiles.client_settings import parse_client_security
-from ktui._tui.profiles.table import ConfigTable
-from ktui._widgets.forms.form_fields import FieldKind, FieldSpec
+from ktui.adapters.authentication.property_aliases import SYSTEM_CAS
+from ktui.adapters.authentication.security import Mechanism, TlsSettings
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.addresses import parse_addresses
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.common.masking import MASK
+from ktui.adapters.live.detected_security import DetectedSecurity, has_chroot
+from ktui.adapters.tunnels.tunnel import Tunnel
+from ktui.adapters.zookeeper.connection.ensemble import parse_ensemble
+from ktui.frozen import frozen
+from ktui.tui.connect.pasted import existing_file, parse_connection_text
+from ktui.tui.profiles.client_settings import parse_client_security
+from ktui.tui.profiles.table import ConfigTable
+from ktui.widgets.forms.form_fields import FieldKind, FieldSpec
 
 ADDRESS: Final = FieldSpec(
     "address", "Address", required=True, hint="broker or ZooKeeper HOST:PORT, or client.properties"

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from typing import Final
 
-from ktui._widgets.forms.confirm import Notice
-from ktui._widgets.text.cells import Line, TextRun, Tone, line
+from ktui.widgets.forms.confirm import Notice
+from ktui.widgets.text.cells import Line, TextRun, Tone, line
 
 
 def _help_line(name: str, description: str) -> Line:

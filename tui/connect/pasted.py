@@ -10,19 +10,19 @@ from collections.abc import Callable, Iterator, Mapping
 from pathlib import Path
 from typing import Final
 
-from ktui._adapters.authentication.client_properties import parse_security
-from ktui._adapters.authentication.config_providers import (
+from ktui.adapters.authentication.client_properties import parse_security
+from ktui.adapters.authentication.config_providers import (
     PLACEHOLDER,
     PROVIDERS,
     USUAL_ALIASES,
     ConfigProviders,
 )
-from ktui._adapters.authentication.file_formats import is_server_config
-from ktui._adapters.authentication.security import PasswordLogin
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.common.java_properties import PropertyEntry
-from ktui._adapters.common.text_files import read_text
-from ktui._tui.connect.tool_credentials import tool_credentials
+from ktui.adapters.authentication.file_formats import is_server_config
+from ktui.adapters.authentication.security import PasswordLogin
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.common.java_properties import PropertyEntry
+from ktui.adapters.common.text_files import read_text
+from ktui.tui.connect.tool_credentials import tool_credentials
 
 MAX_FILE_BYTES: Final = 1 << 20
 """The maximum size of a properties file."""

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Protocol
 
 if TYPE_CHECKING:
-    from ktui._widgets.text.cells import Line
+    from ktui.widgets.text.cells import Line
 
 
 class BackgroundTail(Protocol):

@@ -7,14 +7,14 @@ from collections.abc import Awaitable, Callable
 from concurrent.futures import Future
 from typing import TYPE_CHECKING, TypeVar
 
-from ktui._adapters.cluster.model import ClusterSnapshot
-from ktui._adapters.recordings.samples.brokers import SampleBrokers
-from ktui._tui.console.feed import PlayerPort
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.recordings.samples.brokers import SampleBrokers
+from ktui.tui.console.feed import PlayerPort
 
 if TYPE_CHECKING:
-    from ktui._adapters.groups.causes.facts import GroupFacts
-    from ktui._adapters.groups.model import GroupDetail
-    from ktui._adapters.records.reading.start import TailedCluster
+    from ktui.adapters.groups.causes.facts import GroupFacts
+    from ktui.adapters.groups.model import GroupDetail
+    from ktui.adapters.records.reading.start import TailedCluster
 
 T = TypeVar("T")
 
@@ -33,6 +33,6 @@ class DemoRecords:
 
     def lag_facts(self, group: GroupDetail, snapshot: ClusterSnapshot, now: float) -> GroupFacts:
         """Return the facts about a recorded group, with the keys of the sample records that it has not read."""
-        from ktui._adapters.recordings.samples.lag_facts import recorded_facts
+        from ktui.adapters.recordings.samples.lag_facts import recorded_facts
 
         return recorded_facts(group, snapshot, now, self._brokers.key_at)

@@ -6,12 +6,12 @@ from collections.abc import Collection, Sequence
 from dataclasses import replace
 from typing import Final
 
-from ktui._adapters.rates.changes import SHOWN_S
-from ktui._adapters.rates.keys import CLUSTER, RateKey
-from ktui._adapters.rates.past.model import APPLICATIONS, PastTraffic, TrafficSeries
-from ktui._adapters.rates.periods import Period
-from ktui._adapters.rates.snapshot import RatesSnapshot
-from ktui._tui.console.trusted_past import silence_to_confirm_s, without
+from ktui.adapters.rates.changes import SHOWN_S
+from ktui.adapters.rates.keys import CLUSTER, RateKey
+from ktui.adapters.rates.past.model import APPLICATIONS, PastTraffic, TrafficSeries
+from ktui.adapters.rates.periods import Period
+from ktui.adapters.rates.snapshot import RatesSnapshot
+from ktui.tui.console.trusted_past import silence_to_confirm_s, without
 
 _WATCHED_S: Final = 60
 """The longest that live records refute a silence at the end of the past. Later ones mean that traffic resumed."""

@@ -6,14 +6,14 @@ from collections.abc import Awaitable, Callable, Collection, Sequence
 from concurrent.futures import Future
 from typing import TYPE_CHECKING, Protocol, TypeVar
 
-from ktui._adapters.common.ui_priority import ScreenPriority
-from ktui._adapters.groups.snapshot import GroupInterest
-from ktui._adapters.live.state_publisher import StateCallback
-from ktui._adapters.recordings.playback_status import PlaybackStatus
+from ktui.adapters.common.ui_priority import ScreenPriority
+from ktui.adapters.groups.snapshot import GroupInterest
+from ktui.adapters.live.state_publisher import StateCallback
+from ktui.adapters.recordings.playback_status import PlaybackStatus
 
 if TYPE_CHECKING:
-    from ktui._adapters.live.connect import LiveCluster
-    from ktui._adapters.records.reading.start import TailedCluster
+    from ktui.adapters.live.connect import LiveCluster
+    from ktui.adapters.records.reading.start import TailedCluster
 
 T = TypeVar("T")
 

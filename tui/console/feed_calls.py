@@ -6,12 +6,12 @@ import asyncio
 from collections.abc import Awaitable, Callable
 from typing import TYPE_CHECKING, TypeVar
 
-from ktui._adapters.client.connections.blocking.policy import Purpose, sending_as
-from ktui._adapters.common.concurrency import shielded
-from ktui._tui.console.feed import FeedPort
+from ktui.adapters.client.connections.blocking.policy import Purpose, sending_as
+from ktui.adapters.common.concurrency import shielded
+from ktui.tui.console.feed import FeedPort
 
 if TYPE_CHECKING:
-    from ktui._adapters.live.connect import LiveCluster
+    from ktui.adapters.live.connect import LiveCluster
 
 T = TypeVar("T")
 

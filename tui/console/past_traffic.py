@@ -9,18 +9,18 @@ from contextlib import nullcontext
 from dataclasses import replace
 from typing import TYPE_CHECKING, Final
 
-from ktui._adapters.client.connections.gate.activity import automatic
-from ktui._adapters.cluster.model import Broker, BrokerState
-from ktui._adapters.cluster.topics import Topic, TopicMap
-from ktui._adapters.common.errors import AdapterError
-from ktui._adapters.live.state_publisher import ClusterState
-from ktui._adapters.rates.keys import CLUSTER
-from ktui._adapters.rates.past.model import BACKFILL_MS, PastTraffic
-from ktui._adapters.rates.snapshot import EMPTY_RATES, RatesSnapshot
-from ktui._tui.console.displayed_past import QueryResult, joined
-from ktui._tui.console.feed import FeedPort
-from ktui._tui.console.traffic_changes import DisplayedChanges
-from ktui._tui.console.trusted_past import (
+from ktui.adapters.client.connections.gate.activity import automatic
+from ktui.adapters.cluster.model import Broker, BrokerState
+from ktui.adapters.cluster.topics import Topic, TopicMap
+from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.live.state_publisher import ClusterState
+from ktui.adapters.rates.keys import CLUSTER
+from ktui.adapters.rates.past.model import BACKFILL_MS, PastTraffic
+from ktui.adapters.rates.snapshot import EMPTY_RATES, RatesSnapshot
+from ktui.tui.console.displayed_past import QueryResult, joined
+from ktui.tui.console.feed import FeedPort
+from ktui.tui.console.traffic_changes import DisplayedChanges
+from ktui.tui.console.trusted_past import (
     COMPACTED,
     OVER_BUDGET,
     UNRELIABLE_TIMESTAMPS,
@@ -30,8 +30,8 @@ from ktui._tui.console.trusted_past import (
 )
 
 if TYPE_CHECKING:
-    from ktui._adapters.live.connect import LiveCluster
-    from ktui._adapters.rates.past.history import Report, TrafficHistory, TrafficQuery
+    from ktui.adapters.live.connect import LiveCluster
+    from ktui.adapters.rates.past.history import Report, TrafficHistory, TrafficQuery
 
 MAX_BACKFILLED_PARTITIONS: Final = 1_500
 """The size up to which a cluster is read whole, if few of its partitions are active."""
@@ -151,7 +151,7 @@ class PastTrafficSource:
     async def _run(
         self, cluster: LiveCluster, query: TrafficQuery, live: RatesSnapshot, report: Report | None = None
     ) -> PastTraffic:
-        from ktui._adapters.rates.past.history import TrafficHistory
+        from ktui.adapters.rates.past.history import TrafficHistory
 
         self._history = self._history or TrafficHistory(cluster.pool, is_diagnosed_slow=self._is_slow)
         active = {topic.name for topic in query.topics if live.per_s(topic.name)}
@@ -160,7 +160,7 @@ class PastTrafficSource:
 
     def _read_all(self, now_ms: int) -> None:
         """Try to read the whole cluster. The query gives up early if too many partitions are active."""
-        from ktui._adapters.rates.past.backfill import backfill_query
+        from ktui.adapters.rates.past.backfill import backfill_query
 
         snapshot = self._state.snapshot
         self._request = self.read(lambda: backfill_query(snapshot, now_ms), self._state.rates, self._store)
@@ -184,7 +184,7 @@ class PastTrafficSource:
         began = time.monotonic()
 
         async def run(cluster: LiveCluster) -> PastTraffic:
-            from ktui._adapters.rates.past.topic_backfill import topics_query
+            from ktui.adapters.rates.past.topic_backfill import topics_query
 
             result = PastTraffic()
             while topics := self._next_topics():
@@ -203,7 +203,7 @@ class PastTrafficSource:
 
     def _next_topics(self) -> list[Topic]:
         """Return the visible topics to read next. There are none while a broker has a problem."""
-        from ktui._adapters.rates.past.topic_backfill import next_topics
+        from ktui.adapters.rates.past.topic_backfill import next_topics
 
         snapshot, live = self._state.snapshot, self._state.rates.with_lower_bounds
         if snapshot.cluster_id != self._cluster_id or any(map(self._has_problem, snapshot.brokers)):
@@ -219,7 +219,7 @@ class PastTrafficSource:
         return [topic for topic in topics if topic and topic.name not in self._read]
 
     def _affordable_lookups(self, reserve: float) -> int:
-        from ktui._adapters.rates.past.history import AUTOMATIC_LOOKUPS
+        from ktui.adapters.rates.past.history import AUTOMATIC_LOOKUPS
 
         return AUTOMATIC_LOOKUPS if self._history is None else self._history.affordable_lookups(reserve)
 
@@ -249,7 +249,7 @@ class PastTrafficSource:
 
 
 def _log_unexpected_error(request: Future[PastTraffic]) -> None:
-    from ktui._tui.tty.unexpected_errors import log_unexpected_error
+    from ktui.tui.tty.unexpected_errors import log_unexpected_error
 
     if not request.cancelled() and (error := request.exception()) and not isinstance(error, AdapterError):
         log_unexpected_error(error, "the backfill")

@@ -6,14 +6,14 @@ import shlex
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.recordings.playback_status import PlaybackStatus
-from ktui._frozen import frozen
-from ktui._tui.text.replay import out_of_range_message, parse_seek_target
-from ktui._tui.text.times import TimeFormatter
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.recordings.playback_status import PlaybackStatus
+from ktui.frozen import frozen
+from ktui.tui.text.replay import out_of_range_message, parse_seek_target
+from ktui.tui.text.times import TimeFormatter
 
 if TYPE_CHECKING:
-    from ktui._adapters.recordings.player import Player
+    from ktui.adapters.recordings.player import Player
 
 
 @frozen
@@ -30,8 +30,8 @@ def profile_recording_directory(name: str) -> Path | None:
 
     Raises ConfigError if `config.toml` is invalid.
     """
-    from ktui._adapters.recordings.directories.locations import locate_recordings
-    from ktui._tui.profiles.config import read_config
+    from ktui.adapters.recordings.directories.locations import locate_recordings
+    from ktui.tui.profiles.config import read_config
 
     return locate_recordings(name, read_config().recordings)
 
@@ -52,8 +52,8 @@ def open_recording_at(
     Raises AdapterError if the recording cannot be played or is of another cluster, and ValueError if the time
     is invalid.
     """
-    from ktui._adapters.recordings.directories.tape import DirectoryTape
-    from ktui._adapters.recordings.player import Player
+    from ktui.adapters.recordings.directories.tape import DirectoryTape
+    from ktui.adapters.recordings.player import Player
 
     tape = DirectoryTape(directory)
     playing = PlaybackStatus(now, tape.begins_at, tape.ends_at)

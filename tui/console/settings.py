@@ -6,21 +6,21 @@ from collections.abc import Mapping
 from dataclasses import field, replace
 from typing import TYPE_CHECKING
 
-from ktui._adapters.authentication.security import TlsSettings
-from ktui._adapters.changes.lock import WriteLock
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.common.data_formats import DecoderCommand
-from ktui._adapters.common.masking import MaskRule
-from ktui._adapters.common.schema_file import SchemaFile
-from ktui._adapters.tunnels.tunnel import Tunnel
-from ktui._frozen import frozen
-from ktui._tui.actions.page_stack import Location
-from ktui._tui.actions.screens import BY_WORD
-from ktui._tui.resources.topics import topic_location
-from ktui._tui.tty.charset import Charset
+from ktui.adapters.authentication.security import TlsSettings
+from ktui.adapters.changes.lock import WriteLock
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.data_formats import DecoderCommand
+from ktui.adapters.common.masking import MaskRule
+from ktui.adapters.common.schema_file import SchemaFile
+from ktui.adapters.tunnels.tunnel import Tunnel
+from ktui.frozen import frozen
+from ktui.tui.actions.page_stack import Location
+from ktui.tui.actions.screens import BY_WORD
+from ktui.tui.resources.topics import topic_location
+from ktui.tui.tty.charset import Charset
 
 if TYPE_CHECKING:
-    from ktui._adapters.common.guarded_profile import GuardedProfile
+    from ktui.adapters.common.guarded_profile import GuardedProfile
 
 
 @frozen
@@ -89,7 +89,7 @@ class ConsoleSettings:
         """Return the settings with the safeguards that profiles enforce on this cluster, and engage their lock."""
         if self.target is None or not self.target.guarded_profiles:
             return self
-        from ktui._adapters.client.connections.guarded_profiles import recognize, with_safeguards
+        from ktui.adapters.client.connections.guarded_profiles import recognize, with_safeguards
 
         target = with_safeguards(self.target, cluster_id)
         if target.is_locked:

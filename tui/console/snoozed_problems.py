@@ -11,12 +11,12 @@ from math import inf, isfinite
 from pathlib import Path
 from typing import Any, Final
 
-from ktui._adapters.changes.audit import default_state_directory
-from ktui._adapters.common.atomic_file import write_atomically
-from ktui._adapters.problems.model import Problem, Severity
-from ktui._adapters.problems.tracker import NOT_CHECKED, ProblemsSnapshot
+from ktui.adapters.changes.audit import default_state_directory
+from ktui.adapters.common.atomic_file import write_atomically
+from ktui.adapters.problems.model import Problem, Severity
+from ktui.adapters.problems.tracker import NOT_CHECKED, ProblemsSnapshot
 
-log = logging.getLogger("ktui.tui.console.snoozed_problems")
+log = logging.getLogger(__name__)
 
 SnoozeEntries = dict[str, dict[str, Any]]
 """The snoozes by problem key, each with the problem's severity, the time of the snooze and an optional end time."""

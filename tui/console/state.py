@@ -9,39 +9,39 @@ from functools import cached_property
 from typing import TYPE_CHECKING
 from uuid import UUID
 
-from ktui._adapters.changes.audit import default_state_directory
-from ktui._adapters.cluster.model import ClusterSnapshot
-from ktui._adapters.connectors.model import ConnectorsSnapshot
-from ktui._adapters.groups.snapshot import GroupsSnapshot
-from ktui._adapters.live.state_publisher import ClusterState
-from ktui._adapters.problems.model import Problem
-from ktui._adapters.problems.tracker import ProblemsSnapshot
-from ktui._adapters.rates.keys import RateKey
-from ktui._adapters.rates.snapshot import RatesSnapshot
-from ktui._adapters.timeline.event_group import TimelineSnapshot
-from ktui._tui.actions.commands import BY_NAME, key_text
-from ktui._tui.actions.resource_types import SAMPLE_COMMANDS
-from ktui._tui.cells.rates import RateRenderer, shared_scale_max
-from ktui._tui.console.feed import FeedPort, PlayerPort, RecordSource
-from ktui._tui.console.past_traffic import PastTrafficSource
-from ktui._tui.console.recordings import OpenedRecording
-from ktui._tui.console.saved.memory import ConsoleMemory
-from ktui._tui.console.settings import ConsoleSettings
-from ktui._tui.console.snoozed_problems import SnoozedProblems, default_snooze_path
-from ktui._tui.problems.verdict import MAX_TITLE_WIDTH, health_verdict
-from ktui._tui.subject import Kind
-from ktui._tui.text.header import HeaderContext, age_line, header_segments, stale_age
-from ktui._tui.text.replay import replay_line
-from ktui._tui.text.times import TimeFormatter
-from ktui._tui.tty.charset import Charset
-from ktui._tui.tty.terminal import is_served
-from ktui._widgets.charts.sparklines import Glyphs
-from ktui._widgets.lines.segments import required_width
-from ktui._widgets.text.cells import Line
-from ktui._widgets.text.labels import KNOWN_NAMES
+from ktui.adapters.changes.audit import default_state_directory
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.connectors.model import ConnectorsSnapshot
+from ktui.adapters.groups.snapshot import GroupsSnapshot
+from ktui.adapters.live.state_publisher import ClusterState
+from ktui.adapters.problems.model import Problem
+from ktui.adapters.problems.tracker import ProblemsSnapshot
+from ktui.adapters.rates.keys import RateKey
+from ktui.adapters.rates.snapshot import RatesSnapshot
+from ktui.adapters.timeline.event_group import TimelineSnapshot
+from ktui.tui.actions.commands import BY_NAME, key_text
+from ktui.tui.actions.resource_types import SAMPLE_COMMANDS
+from ktui.tui.cells.rates import RateRenderer, shared_scale_max
+from ktui.tui.console.feed import FeedPort, PlayerPort, RecordSource
+from ktui.tui.console.past_traffic import PastTrafficSource
+from ktui.tui.console.recordings import OpenedRecording
+from ktui.tui.console.saved.memory import ConsoleMemory
+from ktui.tui.console.settings import ConsoleSettings
+from ktui.tui.console.snoozed_problems import SnoozedProblems, default_snooze_path
+from ktui.tui.problems.verdict import MAX_TITLE_WIDTH, health_verdict
+from ktui.tui.subject import Kind
+from ktui.tui.text.header import HeaderContext, age_line, header_segments, stale_age
+from ktui.tui.text.replay import replay_line
+from ktui.tui.text.times import TimeFormatter
+from ktui.tui.tty.charset import Charset
+from ktui.tui.tty.terminal import is_served
+from ktui.widgets.charts.sparklines import Glyphs
+from ktui.widgets.lines.segments import required_width
+from ktui.widgets.text.cells import Line
+from ktui.widgets.text.labels import KNOWN_NAMES
 
 if TYPE_CHECKING:
-    from ktui._tui.console.background_tail import BackgroundTail
+    from ktui.tui.console.background_tail import BackgroundTail
 
 Clock = Callable[[], float]
 PACE_STEP = 2.0
@@ -206,7 +206,7 @@ class ConsoleState:
         """Return the source that tails, searches and counts read from."""
         if self.player is None or not self.settings.is_demo:
             return self.feed
-        from ktui._tui.console.demo_records import DemoRecords
+        from ktui.tui.console.demo_records import DemoRecords
 
         return DemoRecords(lambda: self.newest, self.player)
 

@@ -8,8 +8,8 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Final, NamedTuple
 
-from ktui._adapters.cluster.model import is_same_except_quorum
-from ktui._adapters.live.state_publisher import ClusterState
+from ktui.adapters.cluster.model import is_same_except_quorum
+from ktui.adapters.live.state_publisher import ClusterState
 
 SLOW_S: Final = 0.15
 """The event loop lag above which updates are throttled."""

@@ -6,12 +6,12 @@ from collections.abc import Collection
 from dataclasses import replace
 from math import inf
 
-from ktui._adapters.rates.activity import ActivityChange
-from ktui._adapters.rates.changes import CHECK_INTERVAL_S, SHOWN_S, ChangeFinder, Changes
-from ktui._adapters.rates.past.model import PastTraffic
-from ktui._adapters.rates.snapshot import RatesSnapshot
-from ktui._tui.console.trusted_past import is_topic
-from ktui._tui.lists.slices import run_steps_sync
+from ktui.adapters.rates.activity import ActivityChange
+from ktui.adapters.rates.changes import CHECK_INTERVAL_S, SHOWN_S, ChangeFinder, Changes
+from ktui.adapters.rates.past.model import PastTraffic
+from ktui.adapters.rates.snapshot import RatesSnapshot
+from ktui.tui.console.trusted_past import is_topic
+from ktui.tui.lists.slices import run_steps_sync
 
 
 class DisplayedChanges:

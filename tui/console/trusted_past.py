@@ -8,10 +8,10 @@ from itertools import groupby, pairwise, takewhile
 from statistics import median
 from typing import Final, TypeGuard
 
-from ktui._adapters.rates.change_rule import BEYOND_CHANCE_RECORDS
-from ktui._adapters.rates.keys import RateKey
-from ktui._adapters.rates.past.model import APPLICATIONS, Doubt, PastTraffic, TrafficSeries
-from ktui._adapters.rates.periods import Period
+from ktui.adapters.rates.change_rule import BEYOND_CHANCE_RECORDS
+from ktui.adapters.rates.keys import RateKey
+from ktui.adapters.rates.past.model import APPLICATIONS, Doubt, PastTraffic, TrafficSeries
+from ktui.adapters.rates.periods import Period
 
 _MAX_PERIOD_S: Final = 120
 """The mean of a longer period would draw traffic where there may have been none."""

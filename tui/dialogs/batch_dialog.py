@@ -4,16 +4,16 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from ktui._adapters.changes.batch import BatchPlan, ChangeBatch
-from ktui._adapters.changes.change import Change, ChangeSubject, Confirmation
-from ktui._adapters.changes.outdated_plans import as_reviewed
-from ktui._adapters.changes.plan import ChangeOutcome, ChangePlan
-from ktui._tui.dialogs.change_dialog import ChangeDialog
-from ktui._tui.text.sanitise import safe
-from ktui._widgets.text.cells import Line, line
+from ktui.adapters.changes.batch import BatchPlan, ChangeBatch
+from ktui.adapters.changes.change import Change, ChangeSubject, Confirmation
+from ktui.adapters.changes.outdated_plans import as_reviewed
+from ktui.adapters.changes.plan import ChangeOutcome, ChangePlan
+from ktui.tui.dialogs.change_dialog import ChangeDialog
+from ktui.tui.text.sanitise import safe
+from ktui.widgets.text.cells import Line, line
 
 if TYPE_CHECKING:
-    from ktui._adapters.live.connect import LiveCluster
+    from ktui.adapters.live.connect import LiveCluster
 
 
 class BatchDialog(ChangeDialog):

@@ -10,27 +10,27 @@ from typing import TYPE_CHECKING, ClassVar, Final
 from textual.binding import Binding, BindingType
 from textual.message import Message
 
-from ktui._adapters.changes.change import Change, ChangeSubject, Confirmation, ConfirmKind
-from ktui._adapters.changes.dry_run import validate_if_possible
-from ktui._adapters.changes.groups.reset_change import ResetOffsets
-from ktui._adapters.changes.outdated_plans import as_reviewed
-from ktui._adapters.changes.plan import ChangeOutcome, ChangePlan, ChangeProgress, ChangeStage
-from ktui._adapters.changes.registry import operation_for
-from ktui._adapters.changes.topics.bulk import MAX_BULK_TOPICS
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.common.concurrency import shielded
-from ktui._adapters.common.errors import AdapterError, RequestError
-from ktui._tui.console.feed_calls import run_on_feed
-from ktui._tui.console.state import ConsoleState
-from ktui._tui.dialogs.change_plan import READING, is_successful, outcome_lines, plan_lines, target_line
-from ktui._tui.dialogs.quota_notice import QuotaNotice
-from ktui._tui.text.console_commands import for_console
-from ktui._tui.text.sanitise import safe
-from ktui._widgets.forms.confirm import ConfirmName
-from ktui._widgets.text.cells import Line, TextRun, Tone, line, plain
+from ktui.adapters.changes.change import Change, ChangeSubject, Confirmation, ConfirmKind
+from ktui.adapters.changes.dry_run import validate_if_possible
+from ktui.adapters.changes.groups.reset_change import ResetOffsets
+from ktui.adapters.changes.outdated_plans import as_reviewed
+from ktui.adapters.changes.plan import ChangeOutcome, ChangePlan, ChangeProgress, ChangeStage
+from ktui.adapters.changes.registry import operation_for
+from ktui.adapters.changes.topics.bulk import MAX_BULK_TOPICS
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.common.concurrency import shielded
+from ktui.adapters.common.errors import AdapterError, RequestError
+from ktui.tui.console.feed_calls import run_on_feed
+from ktui.tui.console.state import ConsoleState
+from ktui.tui.dialogs.change_plan import READING, is_successful, outcome_lines, plan_lines, target_line
+from ktui.tui.dialogs.quota_notice import QuotaNotice
+from ktui.tui.text.console_commands import for_console
+from ktui.tui.text.sanitise import safe
+from ktui.widgets.forms.confirm import ConfirmName
+from ktui.widgets.text.cells import Line, TextRun, Tone, line, plain
 
 if TYPE_CHECKING:
-    from ktui._adapters.live.connect import LiveCluster
+    from ktui.adapters.live.connect import LiveCluster
 
 _PROMPTS: Final = {
     ConfirmKind.YES: "Type yes to confirm",

@@ -9,10 +9,10 @@ from dataclasses import replace
 from datetime import tzinfo
 from typing import Any, Final
 
-from ktui._adapters.changes.operation import Operation
-from ktui._adapters.cluster.model import ClusterSnapshot
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.parsing.fields import (
+from ktui.adapters.changes.operation import Operation
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.parsing.fields import (
     AnyField,
     Field,
     FieldError,
@@ -25,12 +25,12 @@ from ktui._adapters.parsing.fields import (
     parse_zoned_timestamp,
     split_lines,
 )
-from ktui._adapters.parsing.timestamps import format_timestamp_ms
-from ktui._tui.text.sanitise import safe
-from ktui._tui.tty.terminal import is_served
-from ktui._widgets.forms.form import FormScreen
-from ktui._widgets.forms.form_fields import FieldKind, FieldSpec
-from ktui._widgets.text.cells import TextRun, Tone, line
+from ktui.adapters.parsing.timestamps import format_timestamp_ms
+from ktui.tui.text.sanitise import safe
+from ktui.tui.tty.terminal import is_served
+from ktui.widgets.forms.form import FormScreen
+from ktui.widgets.forms.form_fields import FieldKind, FieldSpec
+from ktui.widgets.text.cells import TextRun, Tone, line
 
 YES: Final = "yes"
 NO: Final = "no"

@@ -5,13 +5,13 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Final
 
-from ktui._adapters.changes.change import ChangeSubject, SubjectKind
-from ktui._adapters.changes.plan import ChangeOutcome, ChangePlan, OutcomeState
-from ktui._adapters.changes.restores.request import RESTORE_FIELDS, RestoreTopic
-from ktui._tui.dialogs.field_names import with_field_names
-from ktui._tui.text.disk_chart import concentration_lines, disk_chart
-from ktui._tui.text.sanitise import safe
-from ktui._widgets.text.cells import Line, TextRun, Tone, line
+from ktui.adapters.changes.change import ChangeSubject, SubjectKind
+from ktui.adapters.changes.plan import ChangeOutcome, ChangePlan, OutcomeState
+from ktui.adapters.changes.restores.request import RESTORE_FIELDS, RestoreTopic
+from ktui.tui.dialogs.field_names import with_field_names
+from ktui.tui.text.disk_chart import concentration_lines, disk_chart
+from ktui.tui.text.sanitise import safe
+from ktui.widgets.text.cells import Line, TextRun, Tone, line
 
 READING = line(TextRun("Preparing the plan…", Tone.MUTED))
 _MAX_FACTS_BEFORE_WARNINGS: Final = 6

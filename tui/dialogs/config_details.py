@@ -5,17 +5,17 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import replace
 
-from ktui._adapters.changes.topics.configs import ConfigOwner, read_configs
-from ktui._adapters.client.connections.blocking.policy import Purpose
-from ktui._adapters.client.requests.config_values import ConfigSynonym, ConfigValue, effective_variant
-from ktui._adapters.common.errors import AdapterError
-from ktui._tui.console.feed_calls import run_on_feed
-from ktui._tui.console.state import ConsoleState
-from ktui._tui.dialogs.config_help import plain_documentation
-from ktui._tui.text.sanitise import safe
-from ktui._tui.text.setting_rows import SOURCE_LABELS, value_cell
-from ktui._widgets.forms.confirm import Notice
-from ktui._widgets.text.cells import Line, TextRun, Tone, line
+from ktui.adapters.changes.topics.configs import ConfigOwner, read_configs
+from ktui.adapters.client.connections.blocking.policy import Purpose
+from ktui.adapters.client.requests.config_values import ConfigSynonym, ConfigValue, effective_variant
+from ktui.adapters.common.errors import AdapterError
+from ktui.tui.console.feed_calls import run_on_feed
+from ktui.tui.console.state import ConsoleState
+from ktui.tui.dialogs.config_help import plain_documentation
+from ktui.tui.text.sanitise import safe
+from ktui.tui.text.setting_rows import SOURCE_LABELS, value_cell
+from ktui.widgets.forms.confirm import Notice
+from ktui.widgets.text.cells import Line, TextRun, Tone, line
 
 _LABEL_WIDTH = 10
 _SOURCE_WIDTH = max(map(len, SOURCE_LABELS.values())) + 2

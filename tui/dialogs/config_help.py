@@ -7,11 +7,11 @@ import re
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Final
 
-from ktui._adapters.changes.topics.configs import humanize_config_value
-from ktui._tui.text.sanitise import safe
+from ktui.adapters.changes.topics.configs import humanize_config_value
+from ktui.tui.text.sanitise import safe
 
 if TYPE_CHECKING:
-    from ktui._adapters.client.requests.config_values import ConfigValue
+    from ktui.adapters.client.requests.config_values import ConfigValue
 
 _TAG: Final = re.compile(r"<[^>]{1,200}>")
 _BLOCK_TAG: Final = re.compile(r"</?(?:p|br|li|ul|ol)\b[^>]{0,200}>")

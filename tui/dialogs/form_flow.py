@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Awaitable, Callable
 from typing import Final
 
-from ktui._adapters.changes.change import Change
-from ktui._adapters.common.errors import AdapterError
-from ktui._tui.dialogs.change_dialog import ChangeDialog
-from ktui._tui.dialogs.host import DialogFactory, DialogHost, show_change
-from ktui._tui.text.sanitise import safe
-from ktui._widgets.forms.form import FormScreen, Values
+from ktui.adapters.changes.change import Change
+from ktui.adapters.common.errors import AdapterError
+from ktui.tui.dialogs.change_dialog import ChangeDialog
+from ktui.tui.dialogs.host import DialogFactory, DialogHost, show_change
+from ktui.tui.text.sanitise import safe
+from ktui.widgets.forms.form import FormScreen, Values
 
 _RETRY_HINT: Final = "Press esc to return to the form, then ctrl+s to try again."
 

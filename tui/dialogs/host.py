@@ -8,13 +8,13 @@ from typing import Any, Final, Protocol
 
 from textual.screen import Screen
 
-from ktui._adapters.changes.batch import ChangeBatch
-from ktui._adapters.changes.change import Change
-from ktui._adapters.changes.registry import operation_for
-from ktui._adapters.common.errors import AdapterError
-from ktui._tui.console.state import ConsoleState
-from ktui._tui.dialogs.batch_dialog import BatchDialog
-from ktui._tui.dialogs.change_dialog import ChangeDialog
+from ktui.adapters.changes.batch import ChangeBatch
+from ktui.adapters.changes.change import Change
+from ktui.adapters.changes.registry import operation_for
+from ktui.adapters.common.errors import AdapterError
+from ktui.tui.console.state import ConsoleState
+from ktui.tui.dialogs.batch_dialog import BatchDialog
+from ktui.tui.dialogs.change_dialog import ChangeDialog
 
 PREFETCH_TIMEOUT_S: Final = 3.0
 """The time to wait for optional data before a form opens."""

@@ -8,21 +8,21 @@ from dataclasses import replace
 from importlib import import_module
 from typing import Any
 
-from ktui._adapters.changes.batch import batch_or_single
-from ktui._adapters.changes.change import Change
-from ktui._adapters.changes.operation import Operation
-from ktui._adapters.changes.registry import OPERATIONS_BY_NAME
-from ktui._adapters.common.errors import AdapterError
-from ktui._adapters.parsing.fields import Field, FieldTimeContext, Values
-from ktui._tui.actions.command import Command
-from ktui._tui.actions.commands import COMMANDS
-from ktui._tui.actions.resource_types import NOT_IN_DEMO, resource_type_of
-from ktui._tui.actions.selection import Selection
-from ktui._tui.dialogs.change_dialog import ChangeDialog
-from ktui._tui.dialogs.change_form import NOTHING_OFFERED, ChangeForm, form_fields, parse_form
-from ktui._tui.dialogs.form_flow import run_form_flow
-from ktui._tui.dialogs.host import DialogFactory, DialogHost, show_change
-from ktui._tui.text.sanitise import safe
+from ktui.adapters.changes.batch import batch_or_single
+from ktui.adapters.changes.change import Change
+from ktui.adapters.changes.operation import Operation
+from ktui.adapters.changes.registry import OPERATIONS_BY_NAME
+from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.parsing.fields import Field, FieldTimeContext, Values
+from ktui.tui.actions.command import Command
+from ktui.tui.actions.commands import COMMANDS
+from ktui.tui.actions.resource_types import NOT_IN_DEMO, resource_type_of
+from ktui.tui.actions.selection import Selection
+from ktui.tui.dialogs.change_dialog import ChangeDialog
+from ktui.tui.dialogs.change_form import NOTHING_OFFERED, ChangeForm, form_fields, parse_form
+from ktui.tui.dialogs.form_flow import run_form_flow
+from ktui.tui.dialogs.host import DialogFactory, DialogHost, show_change
+from ktui.tui.text.sanitise import safe
 
 
 async def open_change(app: DialogHost, command: Command, chosen: Selection) -> None:
@@ -61,7 +61,7 @@ async def open_change(app: DialogHost, command: Command, chosen: Selection) -> N
     if opens:
         module, _, name = opens.rpartition(".")
         try:
-            await getattr(import_module(f"ktui._tui.{module}"), name)(app, chosen)
+            await getattr(import_module(f"ktui.tui.{module}"), name)(app, chosen)
         except AdapterError as error:
             app.refuse(str(error))
         return

@@ -6,12 +6,12 @@ import asyncio
 from collections.abc import Awaitable, Callable
 from typing import Final, TypeVar
 
-from ktui._adapters.common.errors import AdapterError
-from ktui._tui.dialogs.host import DialogHost
-from ktui._tui.text.formats import percent
-from ktui._tui.text.sanitise import safe
-from ktui._widgets.forms.confirm import ConfirmName, Notice
-from ktui._widgets.text.cells import line
+from ktui.adapters.common.errors import AdapterError
+from ktui.tui.dialogs.host import DialogHost
+from ktui.tui.text.formats import percent
+from ktui.tui.text.sanitise import safe
+from ktui.widgets.forms.confirm import ConfirmName, Notice
+from ktui.widgets.text.cells import line
 
 T = TypeVar("T")
 _REDRAW_INTERVAL_S: Final = 0.2

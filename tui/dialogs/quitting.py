@@ -6,10 +6,10 @@ import re
 from collections.abc import Iterator
 from typing import Final
 
-from ktui._adapters.common.running_work import running_work
-from ktui._tui.text.sanitise import safe
-from ktui._widgets.forms.confirm import ConfirmName
-from ktui._widgets.text.cells import Line, TextRun, Tone, line
+from ktui.adapters.common.running_work import running_work
+from ktui.tui.text.sanitise import safe
+from ktui.widgets.forms.confirm import ConfirmName
+from ktui.widgets.text.cells import Line, TextRun, Tone, line
 
 _REDRAW_INTERVAL_S: Final = 0.5
 

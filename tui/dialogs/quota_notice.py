@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import TYPE_CHECKING, Any
 
-from ktui._adapters.changes.plan import ChangeProgress
-from ktui._tui.text.sanitise import safe
+from ktui.adapters.changes.plan import ChangeProgress
+from ktui.tui.text.sanitise import safe
 
 if TYPE_CHECKING:
     from textual.app import App

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from typing import Final
 
-from ktui._adapters.changes.lock import WriteLock
-from ktui._tui.dialogs.host import DialogHost
-from ktui._tui.text.formats import duration_ms
-from ktui._tui.text.sanitise import safe
-from ktui._widgets.forms.confirm import ConfirmName
-from ktui._widgets.text.cells import TextRun, Tone, line
+from ktui.adapters.changes.lock import WriteLock
+from ktui.tui.dialogs.host import DialogHost
+from ktui.tui.text.formats import duration_ms
+from ktui.tui.text.sanitise import safe
+from ktui.widgets.forms.confirm import ConfirmName
+from ktui.widgets.text.cells import TextRun, Tone, line
 
 UNLOCKED_S: Final = 15 * 60
 

@@ -6,7 +6,7 @@ import json
 from datetime import UTC, datetime
 from typing import Any
 
-from ktui._adapters.timeline.entries import EntryValue, TimelineEntry
+from ktui.adapters.timeline.entries import EntryValue, TimelineEntry
 
 OBSERVED = "observed"
 """The marker in `detail` for a change that was detected by comparing two responses."""

@@ -8,10 +8,10 @@ from contextlib import AbstractContextManager, contextmanager
 from pathlib import Path
 from typing import TextIO
 
-from ktui._adapters.common.last_attempt import LastAttempt
-from ktui._adapters.common.partial_files import PartialFile
-from ktui._adapters.common.running_work import RunningWork, track
-from ktui._tui.text.sanitise import safe
+from ktui.adapters.common.last_attempt import LastAttempt
+from ktui.adapters.common.partial_files import PartialFile
+from ktui.adapters.common.running_work import RunningWork, track
+from ktui.tui.text.sanitise import safe
 
 
 def open_private(path: str, flags: int) -> int:
@@ -23,7 +23,7 @@ def open_private(path: str, flags: int) -> int:
 
 
 def last_export() -> LastAttempt:
-    from ktui._adapters.changes.audit import (
+    from ktui.adapters.changes.audit import (
         default_state_directory,  # Screens load without the code for changes.
     )
 

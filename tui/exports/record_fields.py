@@ -7,11 +7,11 @@ import re
 from collections.abc import Container, Iterable, Sequence
 from typing import Final
 
-from ktui._adapters.common.exact_json import ExactFloat
-from ktui._adapters.records.queries.json_values import Selected
-from ktui._adapters.records.queries.stored_keys import ReadableKey
-from ktui._adapters.records.query_spec import Absence, GroupCount, RecordCounts, RecordField
-from ktui._tui.exports.csv_table import csv_line
+from ktui.adapters.common.exact_json import ExactFloat
+from ktui.adapters.records.queries.json_values import Selected
+from ktui.adapters.records.queries.stored_keys import ReadableKey
+from ktui.adapters.records.query_spec import Absence, GroupCount, RecordCounts, RecordField
+from ktui.tui.exports.csv_table import csv_line
 
 _NEEDS_ESCAPE: Final = re.compile(r"[^ -~]+")
 _PLACEHOLDERS: Final = frozenset(f"({absence.value})" for absence in Absence)

@@ -7,14 +7,14 @@ import re
 from base64 import b64encode
 from typing import TYPE_CHECKING, Any, Final
 
-from ktui._adapters.common.decoded_text import DecodedText, RecordPart, TextForm
-from ktui._adapters.common.exact_json import dump_exact_json, parse_json_last_wins
-from ktui._adapters.records.decoding.binary_keys import in_hex
-from ktui._adapters.records.decoding.formats import as_json
-from ktui._adapters.records.record import Record
+from ktui.adapters.common.decoded_text import DecodedText, RecordPart, TextForm
+from ktui.adapters.common.exact_json import dump_exact_json, parse_json_last_wins
+from ktui.adapters.records.decoding.binary_keys import in_hex
+from ktui.adapters.records.decoding.formats import as_json
+from ktui.adapters.records.record import Record
 
 if TYPE_CHECKING:
-    from ktui._adapters.records.decoding.decoder import Decoder
+    from ktui.adapters.records.decoding.decoder import Decoder
 
 Json = dict[str, Any]
 _NON_ASCII: Final = re.compile(r"[^\x00-\x7f]+")

@@ -11,17 +11,17 @@ from pathlib import Path
 from time import perf_counter
 from typing import Final
 
-from ktui._adapters.common.exact_json import ExactFloat
-from ktui._adapters.common.formats import counted
-from ktui._lower_bound import LowerBound
-from ktui._tui.cells.values import Timestamp, cell_value
-from ktui._tui.exports.csv_table import csv_lines
-from ktui._tui.exports.event_json import format_timestamp
-from ktui._tui.exports.new_files import new_export
-from ktui._tui.lists.slices import BUDGET_S
-from ktui._tui.text.sanitise import safe
-from ktui._widgets.tables.rows import RowModel
-from ktui._widgets.text.cells import ColumnSpec
+from ktui.adapters.common.exact_json import ExactFloat
+from ktui.adapters.common.formats import counted
+from ktui.lower_bound import LowerBound
+from ktui.tui.cells.values import Timestamp, cell_value
+from ktui.tui.exports.csv_table import csv_lines
+from ktui.tui.exports.event_json import format_timestamp
+from ktui.tui.exports.new_files import new_export
+from ktui.tui.lists.slices import BUDGET_S
+from ktui.tui.text.sanitise import safe
+from ktui.widgets.tables.rows import RowModel
+from ktui.widgets.text.cells import ColumnSpec
 
 _LINES_PER_WRITE: Final = 2_000
 

@@ -6,9 +6,9 @@ from collections.abc import Callable, Hashable
 from math import inf
 from typing import Final, Generic, Protocol, TypeVar
 
-from ktui._adapters.cluster.topics import TopicMap
-from ktui._adapters.common.steps import Steps
-from ktui._tui.lists.ordering import have_same_names
+from ktui.adapters.cluster.topics import TopicMap
+from ktui.adapters.common.steps import Steps
+from ktui.tui.lists.ordering import have_same_names
 
 RESORT_S: Final = 10.0
 

@@ -8,11 +8,11 @@ from dataclasses import replace
 from itertools import islice
 from typing import Final
 
-from ktui._tui.lists.matching import Matcher, has_state
-from ktui._tui.lists.query import PLAIN, STATE, Term
-from ktui._tui.lists.state_names import suggested_states
-from ktui._tui.subject import Kind, Ref
-from ktui._tui.text.sanitise import safe
+from ktui.tui.lists.matching import Matcher, has_state
+from ktui.tui.lists.query import PLAIN, STATE, Term
+from ktui.tui.lists.state_names import suggested_states
+from ktui.tui.subject import Kind, Ref
+from ktui.tui.text.sanitise import safe
 
 _LEADER: Final = re.compile(r"\bleader[:= ]+([0-9]+)", re.IGNORECASE)
 _PARTITION: Final = re.compile(r"(?:topic:)?([\w.-]+)(?: +(?:partition|part|p))?[-:= ]+([0-9]{1,9})")

@@ -8,11 +8,11 @@ from dataclasses import dataclass, field
 from enum import StrEnum
 from typing import Final, NamedTuple
 
-from ktui._adapters.cluster.problems.impact import ImpactField, impact_field, lacks_replica, may_refuse_writes
-from ktui._adapters.cluster.problems.replica_deficits import ReplicaDeficit, partition_deficits
-from ktui._adapters.cluster.topics import Topic, TopicMap
-from ktui._adapters.common.steps import Steps
-from ktui._frozen import frozen
+from ktui.adapters.cluster.problems.impact import ImpactField, impact_field, lacks_replica, may_refuse_writes
+from ktui.adapters.cluster.problems.replica_deficits import ReplicaDeficit, partition_deficits
+from ktui.adapters.cluster.topics import Topic, TopicMap
+from ktui.adapters.common.steps import Steps
+from ktui.frozen import frozen
 
 TOPICS_AT_ONCE: Final = 50
 

@@ -7,15 +7,15 @@ from collections.abc import Hashable, Iterable, Iterator, Sequence
 from functools import lru_cache
 from typing import Final
 
-from ktui._adapters.cluster.partition_states import State
-from ktui._adapters.cluster.partitions import Column, column
-from ktui._adapters.cluster.replica_sets import lookup_replicas
-from ktui._adapters.cluster.topics import Topic
-from ktui._adapters.common.steps import Steps
-from ktui._adapters.live.state_publisher import ClusterState
-from ktui._tui.lists.query import PLAIN, STATE, Query, Term
-from ktui._tui.lists.relations import NON_PREFERRED, PROBLEM, Relations, brokers_of, state_words
-from ktui._tui.subject import NO_SUBJECT, Kind, Ref, Subject, partition_subject, subject_of
+from ktui.adapters.cluster.partition_states import State
+from ktui.adapters.cluster.partitions import Column, column
+from ktui.adapters.cluster.replica_sets import lookup_replicas
+from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.common.steps import Steps
+from ktui.adapters.live.state_publisher import ClusterState
+from ktui.tui.lists.query import PLAIN, STATE, Query, Term
+from ktui.tui.lists.relations import NON_PREFERRED, PROBLEM, Relations, brokers_of, state_words
+from ktui.tui.subject import NO_SUBJECT, Kind, Ref, Subject, partition_subject, subject_of
 
 _TOPICS: Final = (Kind.TOPIC, Kind.PARTITION)
 _NOT_SUMMARIZED: Final = state_words(State.OK, State.NOT_LOADED, State.ISR_UNKNOWN)

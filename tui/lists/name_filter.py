@@ -13,9 +13,9 @@ from functools import cached_property
 from time import perf_counter
 from typing import Final
 
-from ktui._adapters.parsing.safe_regex import RegexTimeoutError, preload_regex, safe_search
-from ktui._tui.text.sanitise import safe
-from ktui._widgets.text.cells import Line, TextRun, Tone
+from ktui.adapters.parsing.safe_regex import RegexTimeoutError, preload_regex, safe_search
+from ktui.tui.text.sanitise import safe
+from ktui.widgets.text.cells import Line, TextRun, Tone
 
 _WILDCARD: Final = re.compile(r"(?:\.?\*)+")
 _REGEX_CHARACTERS: Final = re.compile(r"[\^$|\\\[(+]")

@@ -9,7 +9,7 @@ from __future__ import annotations
 from bisect import bisect_left
 from typing import NamedTuple
 
-from ktui._adapters.cluster.topics import TopicMap
+from ktui.adapters.cluster.topics import TopicMap
 
 
 def count_names_before(topics: TopicMap, name: str) -> int:

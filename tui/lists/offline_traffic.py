@@ -9,10 +9,10 @@ from collections.abc import Iterator
 from itertools import islice
 from typing import Final
 
-from ktui._adapters.cluster.health import PartitionClass
-from ktui._adapters.cluster.topics import Topic, TopicMap
-from ktui._adapters.rates.activity import ActivityChange
-from ktui._adapters.rates.snapshot import RatesSnapshot
+from ktui.adapters.cluster.health import PartitionClass
+from ktui.adapters.cluster.topics import Topic, TopicMap
+from ktui.adapters.rates.activity import ActivityChange
+from ktui.adapters.rates.snapshot import RatesSnapshot
 
 RECENT_S: Final = 300.0
 MAX_TOPICS_CHECKED: Final = 20

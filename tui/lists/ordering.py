@@ -6,8 +6,8 @@ from collections.abc import Hashable, Iterable, Iterator, Sequence
 from itertools import islice
 from typing import Final, Generic, TypeVar
 
-from ktui._adapters.cluster.topics import TopicMap
-from ktui._adapters.common.steps import Steps, sorted_in_steps
+from ktui.adapters.cluster.topics import TopicMap
+from ktui.adapters.common.steps import Steps, sorted_in_steps
 
 LIMIT: Final = 10_000
 """The maximum number of rows shown in any order other than by name."""

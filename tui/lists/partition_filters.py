@@ -6,14 +6,14 @@ from collections.abc import Iterable
 from enum import StrEnum
 from functools import partial
 
-from ktui._adapters.cluster.health import ALL_HEALTHY
-from ktui._adapters.cluster.partition_states import problem_partitions
-from ktui._adapters.cluster.partitions import Column, column
-from ktui._adapters.cluster.problems.stalls import Stalls
-from ktui._adapters.cluster.replica_sets import lookup_replicas
-from ktui._adapters.cluster.topics import Topic, TopicChunk
-from ktui._tui.lists.partition_health import unhealthy_partition_indexes
-from ktui._tui.lists.selection import PartitionSelector
+from ktui.adapters.cluster.health import ALL_HEALTHY
+from ktui.adapters.cluster.partition_states import problem_partitions
+from ktui.adapters.cluster.partitions import Column, column
+from ktui.adapters.cluster.problems.stalls import Stalls
+from ktui.adapters.cluster.replica_sets import lookup_replicas
+from ktui.adapters.cluster.topics import Topic, TopicChunk
+from ktui.tui.lists.partition_health import unhealthy_partition_indexes
+from ktui.tui.lists.selection import PartitionSelector
 
 
 class BrokerPartitionFilter(StrEnum):

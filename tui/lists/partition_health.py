@@ -7,10 +7,10 @@ from functools import lru_cache
 from itertools import repeat
 from typing import Final
 
-from ktui._adapters.cluster.health import CLASSES_WORST_FIRST, PartitionClass, classify_by_numbers
-from ktui._adapters.cluster.partitions import NOT_LOADED, Column, column
-from ktui._adapters.cluster.replica_sets import lookup_replicas
-from ktui._adapters.cluster.topics import Topic, table_to_classify
+from ktui.adapters.cluster.health import CLASSES_WORST_FIRST, PartitionClass, classify_by_numbers
+from ktui.adapters.cluster.partitions import NOT_LOADED, Column, column
+from ktui.adapters.cluster.replica_sets import lookup_replicas
+from ktui.adapters.cluster.topics import Topic, table_to_classify
 
 NOT_LOADED_RANK: Final = len(CLASSES_WORST_FIRST)
 """The rank of a partition whose state is not loaded. It sorts after all others."""

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from typing import Final
 
-from ktui._adapters.cluster.topics import Topic, TopicMap
+from ktui.adapters.cluster.topics import Topic, TopicMap
 
 _NAME: Final = re.compile(r"(\S+)[- :/]([0-9]{1,9})")
 

@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from functools import cached_property
 from typing import Final
 
-from ktui._tui.lists.name_filter import NameFilter
+from ktui.tui.lists.name_filter import NameFilter
 
 _TERM: Final = re.compile(r'(?<!\S)(!?)(topic|group|broker|is):\s*(=?)(?:"([^"]*)"?|(\S*))', re.IGNORECASE)
 _ENDS_IN_INDEX: Final = re.compile(r"(\S+)-([0-9]{1,9})")

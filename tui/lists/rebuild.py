@@ -11,9 +11,9 @@ from typing import Final, Generic, TypeVar, cast
 
 from textual.widget import Widget
 
-from ktui._adapters.common.steps import Steps
-from ktui._tui.lists.slices import SlicedRun
-from ktui._widgets.output.ordered_keys import OrderedKeysApp
+from ktui.adapters.common.steps import Steps
+from ktui.tui.lists.slices import SlicedRun
+from ktui.widgets.output.ordered_keys import OrderedKeysApp
 
 T = TypeVar("T")
 _PAUSE_S: Final = 0.001

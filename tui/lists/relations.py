@@ -8,23 +8,23 @@ from itertools import chain, groupby
 from operator import attrgetter
 from typing import Final
 
-from ktui._adapters.cluster.displaced_leaders import has_displaced_leader
-from ktui._adapters.cluster.health import PartitionClass
-from ktui._adapters.cluster.partition_states import (
+from ktui.adapters.cluster.displaced_leaders import has_displaced_leader
+from ktui.adapters.cluster.health import PartitionClass
+from ktui.adapters.cluster.partition_states import (
     State,
     has_problem,
     lasting_stalls,
     states_of,
     summarize_topic,
 )
-from ktui._adapters.cluster.partitions import Column, column, partition_at
-from ktui._adapters.cluster.problems.stalls import Stalls
-from ktui._adapters.cluster.replica_sets import lookup_replicas
-from ktui._adapters.cluster.topics import Topic, TopicMap
-from ktui._adapters.groups.snapshot import GroupsSnapshot
-from ktui._adapters.live.state_publisher import ClusterState
-from ktui._tui.subject import Kind, Ref
-from ktui._tui.text.partition_states import STATE_TEXTS
+from ktui.adapters.cluster.partitions import Column, column, partition_at
+from ktui.adapters.cluster.problems.stalls import Stalls
+from ktui.adapters.cluster.replica_sets import lookup_replicas
+from ktui.adapters.cluster.topics import Topic, TopicMap
+from ktui.adapters.groups.snapshot import GroupsSnapshot
+from ktui.adapters.live.state_publisher import ClusterState
+from ktui.tui.subject import Kind, Ref
+from ktui.tui.text.partition_states import STATE_TEXTS
 
 PROBLEM: Final = "problem"
 """The state of everything that `z` keeps."""

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from typing import Final
 
-from ktui._adapters.common.formats import counted
-from ktui._adapters.records.tail_snapshot import StopReason, TailSnapshot, TailState
-from ktui._adapters.records.tail_start import Earliest, LastRecords, Latest, Since, Start
-from ktui._tui.text.formats import age, first_few, size_with_unit
+from ktui.adapters.common.formats import counted
+from ktui.adapters.records.tail_snapshot import StopReason, TailSnapshot, TailState
+from ktui.adapters.records.tail_start import Earliest, LastRecords, Latest, Since, Start
+from ktui.tui.text.formats import age, first_few, size_with_unit
 
 SINCE_WIDTH: Final = 7
 LONG_S: Final = 3.0

@@ -10,10 +10,10 @@ from functools import cached_property
 from itertools import accumulate
 from typing import Final, Protocol
 
-from ktui._adapters.client.types import TopicPartition
-from ktui._adapters.cluster.topics import Topic, TopicChunk, TopicMap
-from ktui._adapters.common.steps import Steps
-from ktui._tui.lists.name_order import NameOrder
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.cluster.topics import Topic, TopicChunk, TopicMap
+from ktui.adapters.common.steps import Steps
+from ktui.tui.lists.name_order import NameOrder
 
 SLICE: Final = 1_000
 """The number of partitions scanned between two yields."""

@@ -6,7 +6,7 @@ from collections.abc import Callable
 from time import perf_counter
 from typing import Final
 
-from ktui._adapters.common.steps import Steps, run_steps_sync
+from ktui.adapters.common.steps import Steps, run_steps_sync
 
 __all__ = ("BUDGET_S", "SlicedRun", "Steps", "run_steps_sync")
 

@@ -6,8 +6,8 @@ import re
 from collections.abc import Sequence
 from typing import Final
 
-from ktui._tui.actions.command import CommandError
-from ktui._widgets.text.cells import ColumnSpec
+from ktui.tui.actions.command import CommandError
+from ktui.widgets.text.cells import ColumnSpec
 
 _DIRECTIONS: Final = {"asc": False, "ascending": False, "desc": True, "descending": True}
 

@@ -5,8 +5,8 @@ from __future__ import annotations
 import re
 from typing import Final
 
-from ktui._tui.lists.relations import BLOCKED, PROBLEM, SINGLE_REPLICA
-from ktui._tui.subject import Kind
+from ktui.tui.lists.relations import BLOCKED, PROBLEM, SINGLE_REPLICA
+from ktui.tui.subject import Kind
 
 NON_PREFERRED_STATE: Final = "non-preferred"
 _PARTITION_STATES: Final = (

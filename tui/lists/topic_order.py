@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator
 from typing import Final
 
-from ktui._adapters.cluster.health import CLASSES_WORST_FIRST
-from ktui._adapters.cluster.topics import Topic, TopicMap
-from ktui._adapters.common.steps import Steps
-from ktui._tui.lists.ordering import LIMIT, KeyOrder, smallest_entries
+from ktui.adapters.cluster.health import CLASSES_WORST_FIRST
+from ktui.adapters.cluster.topics import Topic, TopicMap
+from ktui.adapters.common.steps import Steps
+from ktui.tui.lists.ordering import LIMIT, KeyOrder, smallest_entries
 
 SortKey = Callable[[Topic], int | None]
 """A function that returns a topic's rank, or None if its value is unknown."""

@@ -6,14 +6,14 @@ from array import array
 from collections import defaultdict
 from collections.abc import Iterable, Sequence
 
-from ktui._adapters.client.types import TopicPartition
-from ktui._adapters.cluster.health import CLASSES_WORST_FIRST, PartitionClass
-from ktui._adapters.cluster.partition_states import stalled_partitions
-from ktui._adapters.cluster.problems.stalls import Stalls
-from ktui._adapters.cluster.topics import Topic, TopicChunk
-from ktui._adapters.common.steps import Steps
-from ktui._tui.lists.partition_health import HEALTHY_RANK, severity_ranks
-from ktui._tui.lists.selection import AllPartitions, ChunkSelection, SelectedPartitions
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.cluster.health import CLASSES_WORST_FIRST, PartitionClass
+from ktui.adapters.cluster.partition_states import stalled_partitions
+from ktui.adapters.cluster.problems.stalls import Stalls
+from ktui.adapters.cluster.topics import Topic, TopicChunk
+from ktui.adapters.common.steps import Steps
+from ktui.tui.lists.partition_health import HEALTHY_RANK, severity_ranks
+from ktui.tui.lists.selection import AllPartitions, ChunkSelection, SelectedPartitions
 
 _Tier = tuple[int, bool]
 """A severity rank, and whether the topic's name starts with an underscore, which puts it last."""

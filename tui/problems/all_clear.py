@@ -2,15 +2,15 @@
 
 from __future__ import annotations
 
-from ktui._adapters.cluster.model import ClusterSnapshot
-from ktui._adapters.common.formats import and_more, counted
-from ktui._adapters.problems.tracker import NOT_CHECKED, ProblemsSnapshot
-from ktui._tui.problems.descriptions import problem_title
-from ktui._tui.problems.stopped_groups import stopped_groups_notice
-from ktui._tui.problems.verdict import format_unknown_areas, snoozed_root_problems
-from ktui._tui.text.formats import number
-from ktui._tui.text.verdict import NO_BROKER_RESPONDS, NO_VISIBLE_TOPICS_MESSAGE
-from ktui._widgets.text.fitting import text_width
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.common.formats import and_more, counted
+from ktui.adapters.problems.tracker import NOT_CHECKED, ProblemsSnapshot
+from ktui.tui.problems.descriptions import problem_title
+from ktui.tui.problems.stopped_groups import stopped_groups_notice
+from ktui.tui.problems.verdict import format_unknown_areas, snoozed_root_problems
+from ktui.tui.text.formats import number
+from ktui.tui.text.verdict import NO_BROKER_RESPONDS, NO_VISIBLE_TOPICS_MESSAGE
+from ktui.widgets.text.fitting import text_width
 
 
 def no_problems_message(

@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Final
 
-from ktui._adapters.common.shell_words import Positional
-from ktui._adapters.common.suggestions import suggest
-from ktui._adapters.problems.model import TRANSACTION_KINDS, Problem, SuggestedAction
-from ktui._tui.text.voter_steps import add_voter_step, replace_voter_steps
+from ktui.adapters.common.shell_words import Positional
+from ktui.adapters.common.suggestions import suggest
+from ktui.adapters.problems.model import TRANSACTION_KINDS, Problem, SuggestedAction
+from ktui.tui.text.voter_steps import add_voter_step, replace_voter_steps
 
 DISK_RELIEF_PERCENT: Final = 80
 """The usage that is suggested as the goal for a nearly full disk, which is enough to end the problem."""

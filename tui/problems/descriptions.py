@@ -5,19 +5,19 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from typing import Final
 
-from ktui._adapters.common.errors import FailureKind
-from ktui._adapters.common.formats import and_more, counted, name_brokers, plural
-from ktui._adapters.common.formats import join_with_conjunction as join_with_conjunction
-from ktui._adapters.common.shell_words import join_ktui_args
-from ktui._adapters.common.suggestions import naming_cluster
-from ktui._adapters.problems.model import Problem, ProblemImpact, ProblemKind, Severity, SuggestedAction
-from ktui._frozen import frozen
-from ktui._tui.problems.commands import cli_arguments, voter_steps
-from ktui._tui.problems.partition_counts import MAY_REJECT, PROBABLY_UNDER, impact_counts, under_min_isr
-from ktui._tui.text.formats import age, number, rate
-from ktui._tui.text.sanitise import safe
-from ktui._tui.text.saved_configs import probably_rejects_writes
-from ktui._widgets.text.cells import Tone
+from ktui.adapters.common.errors import FailureKind
+from ktui.adapters.common.formats import and_more, counted, name_brokers, plural
+from ktui.adapters.common.formats import join_with_conjunction as join_with_conjunction
+from ktui.adapters.common.shell_words import join_ktui_args
+from ktui.adapters.common.suggestions import naming_cluster
+from ktui.adapters.problems.model import Problem, ProblemImpact, ProblemKind, Severity, SuggestedAction
+from ktui.frozen import frozen
+from ktui.tui.problems.commands import cli_arguments, voter_steps
+from ktui.tui.problems.partition_counts import MAY_REJECT, PROBABLY_UNDER, impact_counts, under_min_isr
+from ktui.tui.text.formats import age, number, rate
+from ktui.tui.text.sanitise import safe
+from ktui.tui.text.saved_configs import probably_rejects_writes
+from ktui.widgets.text.cells import Tone
 
 SEVERITY_TONE: Final = {Severity.RED: Tone.BAD, Severity.AMBER: Tone.WARN, Severity.NOTE: Tone.MUTED}
 SEVERITY_SIGN: Final = {Severity.RED: "✕", Severity.AMBER: "▲", Severity.NOTE: "·"}

@@ -6,10 +6,10 @@ from collections.abc import Iterator
 from dataclasses import fields
 from typing import Any
 
-from ktui._adapters.parsing.timestamps import iso_utc
-from ktui._adapters.problems.model import Problem, ProblemImpact, ProblemSubject
-from ktui._tui.problems.commands import next_command
-from ktui._tui.problems.descriptions import shell_step
+from ktui.adapters.parsing.timestamps import iso_utc
+from ktui.adapters.problems.model import Problem, ProblemImpact, ProblemSubject
+from ktui.tui.problems.commands import next_command
+from ktui.tui.problems.descriptions import shell_step
 
 Json = dict[str, Any]
 

@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-from ktui._adapters.cluster.model import ClusterSnapshot
-from ktui._adapters.cluster.problems.node_states import count_brokers_up
-from ktui._adapters.problems.model import Problem, ProblemKind, SuggestedAction
-from ktui._adapters.problems.tracker import ProblemsSnapshot
-from ktui._tui.problems.descriptions import problem_title
-from ktui._widgets.text.cells import Line, TextRun, Tone
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.cluster.problems.node_states import count_brokers_up
+from ktui.adapters.problems.model import Problem, ProblemKind, SuggestedAction
+from ktui.adapters.problems.tracker import ProblemsSnapshot
+from ktui.tui.problems.descriptions import problem_title
+from ktui.widgets.text.cells import Line, TextRun, Tone
 
 
 def due_election(snapshot: ClusterSnapshot, problems: ProblemsSnapshot) -> Problem | None:

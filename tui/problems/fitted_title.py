@@ -5,12 +5,12 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import Final
 
-from ktui._adapters.common.formats import join_with_conjunction as join_with_conjunction
-from ktui._adapters.problems.model import Problem
-from ktui._tui.problems.descriptions import problem_title
-from ktui._tui.text.names import short_name
-from ktui._tui.text.sanitise import safe
-from ktui._widgets.text.fitting import cut_start, text_width
+from ktui.adapters.common.formats import join_with_conjunction as join_with_conjunction
+from ktui.adapters.problems.model import Problem
+from ktui.tui.problems.descriptions import problem_title
+from ktui.tui.text.names import short_name
+from ktui.tui.text.sanitise import safe
+from ktui.widgets.text.fitting import cut_start, text_width
 
 MIN_NAME_WIDTH: Final = 12
 """The minimum width of a shortened name."""

@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Sequence
 from typing import Final
 
-from ktui._adapters.cluster.model import ClusterSnapshot
-from ktui._adapters.common.formats import counted, plural
-from ktui._adapters.problems.model import Problem, ProblemImpact, ProblemKind, Severity, SuggestedAction
-from ktui._adapters.problems.recovery import recovery_steps
-from ktui._tui.problems.commands import voter_steps
-from ktui._tui.problems.descriptions import (
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.common.formats import counted, plural
+from ktui.adapters.problems.model import Problem, ProblemImpact, ProblemKind, Severity, SuggestedAction
+from ktui.adapters.problems.recovery import recovery_steps
+from ktui.tui.problems.commands import voter_steps
+from ktui.tui.problems.descriptions import (
     SEVERITY_SIGN,
     SEVERITY_TONE,
     describe_effect,
@@ -18,18 +18,18 @@ from ktui._tui.problems.descriptions import (
     problem_title,
     subject_names,
 )
-from ktui._tui.problems.fitted_title import MIN_NAME_WIDTH, fit_problem_title
-from ktui._tui.problems.outage import summarize_outage
-from ktui._tui.problems.partition_counts import impact_counts
-from ktui._tui.problems.reason import describe_reason
-from ktui._tui.problems.recovery import describe_recovery, describe_step
-from ktui._tui.text.formats import number
-from ktui._tui.text.read_failures import zookeeper_error
-from ktui._tui.text.sanitise import safe
-from ktui._tui.text.times import TimeFormatter
-from ktui._widgets.text.cells import Line, TextRun, Tone
-from ktui._widgets.text.fitting import cell_width, cut_start, fit, text_width
-from ktui._widgets.text.names_in_text import fit_text
+from ktui.tui.problems.fitted_title import MIN_NAME_WIDTH, fit_problem_title
+from ktui.tui.problems.outage import summarize_outage
+from ktui.tui.problems.partition_counts import impact_counts
+from ktui.tui.problems.reason import describe_reason
+from ktui.tui.problems.recovery import describe_recovery, describe_step
+from ktui.tui.text.formats import number
+from ktui.tui.text.read_failures import zookeeper_error
+from ktui.tui.text.sanitise import safe
+from ktui.tui.text.times import TimeFormatter
+from ktui.widgets.text.cells import Line, TextRun, Tone
+from ktui.widgets.text.fitting import cell_width, cut_start, fit, text_width
+from ktui.widgets.text.names_in_text import fit_text
 
 KeyLookup = Callable[[str], str]
 """A function that returns the user's key for a command name."""

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Final
 
-from ktui._adapters.problems.model import TRANSACTION_KINDS, Problem, ProblemKind
-from ktui._tui.actions.page_stack import Location, ScreenName
+from ktui.adapters.problems.model import TRANSACTION_KINDS, Problem, ProblemKind
+from ktui.tui.actions.page_stack import Location, ScreenName
 
 _BY_KIND: Final[Mapping[ProblemKind, ScreenName]] = {
     ProblemKind.CLUSTER_UNREACHABLE: ScreenName.BROKERS,

@@ -6,27 +6,27 @@ from collections.abc import Sequence
 from dataclasses import replace
 from typing import Final
 
-from ktui._adapters.cluster.model import NO_ZOOKEEPER, ClusterSnapshot, ControllerProbe, Mode
-from ktui._adapters.cluster.partition_states import Unjudged, unjudged_partitions
-from ktui._adapters.cluster.problems.brokers import check_cluster_unreachable
-from ktui._adapters.cluster.problems.controllers import (
+from ktui.adapters.cluster.model import NO_ZOOKEEPER, ClusterSnapshot, ControllerProbe, Mode
+from ktui.adapters.cluster.partition_states import Unjudged, unjudged_partitions
+from ktui.adapters.cluster.problems.brokers import check_cluster_unreachable
+from ktui.adapters.cluster.problems.controllers import (
     check_controllers,
     quorum_majority,
     unresponsive_controllers,
 )
-from ktui._adapters.cluster.problems.quorum_lag import lagging_voters
-from ktui._adapters.cluster.problems.stalls import count_stalled
-from ktui._adapters.common.address_advice import VIA_ADVICE
-from ktui._adapters.common.formats import counted, name_brokers
-from ktui._adapters.problems.model import Problem, ProblemKind, SuggestedAction
-from ktui._adapters.problems.recovery import recovery_steps
-from ktui._frozen import field_aliases, frozen
-from ktui._tui.problems.descriptions import describe_effect, next_step
-from ktui._tui.problems.recovery import describe_recovery, describe_step
-from ktui._tui.text.times import TimeFormatter
-from ktui._widgets.text.cells import Line, TextRun, Tone
-from ktui._widgets.text.fitting import text_width
-from ktui._widgets.text.names_in_text import fit_text
+from ktui.adapters.cluster.problems.quorum_lag import lagging_voters
+from ktui.adapters.cluster.problems.stalls import count_stalled
+from ktui.adapters.common.address_advice import VIA_ADVICE
+from ktui.adapters.common.formats import counted, name_brokers
+from ktui.adapters.problems.model import Problem, ProblemKind, SuggestedAction
+from ktui.adapters.problems.recovery import recovery_steps
+from ktui.frozen import frozen
+from ktui.tui.problems.descriptions import describe_effect, next_step
+from ktui.tui.problems.recovery import describe_recovery, describe_step
+from ktui.tui.text.times import TimeFormatter
+from ktui.widgets.text.cells import Line, TextRun, Tone
+from ktui.widgets.text.fitting import text_width
+from ktui.widgets.text.names_in_text import fit_text
 
 LABEL_WIDTH: Final = 11
 INDENT: Final = 3
@@ -41,7 +41,6 @@ _NO_ZOOKEEPER: Final = "ZooKeeper is not responding."
 _DO_NOT_STOP_BROKERS: Final = "Do not stop any broker: it would not rejoin."
 
 
-@field_aliases(goes_on="working", stands="blocked")
 @frozen
 class OutageSummary:
     """A summary of a cluster-wide outage: what still works, what is blocked and what to do next.

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Final
 
-from ktui._adapters.problems.model import ProblemImpact
+from ktui.adapters.problems.model import ProblemImpact
 
 PROBABLY_UNDER: Final = "probably under min ISR"
 MAY_REJECT: Final = "may reject writes"

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from ktui._adapters.problems.model import Problem, ProblemKind
-from ktui._tui.text.sanitise import safe
+from ktui.adapters.problems.model import Problem, ProblemKind
+from ktui.tui.text.sanitise import safe
 
 
 def describe_reason(problem: Problem) -> str:

@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Final
 
-from ktui._adapters.common.formats import counted, plural
-from ktui._adapters.problems.model import ProblemKind, SuggestedAction
-from ktui._adapters.problems.recovery import RecoveryStep
-from ktui._tui.problems.descriptions import join_with_conjunction, next_step, start_verb
+from ktui.adapters.common.formats import counted, plural
+from ktui.adapters.problems.model import ProblemKind, SuggestedAction
+from ktui.adapters.problems.recovery import RecoveryStep
+from ktui.tui.problems.descriptions import join_with_conjunction, next_step, start_verb
 
 _MAX_NAMED_BROKERS: Final = 6
 

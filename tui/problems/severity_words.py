@@ -4,6 +4,6 @@ from __future__ import annotations
 
 from typing import Final
 
-from ktui._adapters.problems.model import Severity
+from ktui.adapters.problems.model import Severity
 
 SEVERITY_WORDS: Final = {Severity.RED: "critical", Severity.AMBER: "warning", Severity.NOTE: "note"}

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from typing import Final
 
-from ktui._adapters.common.formats import and_more
-from ktui._adapters.problems.model import ProblemKind, Severity
-from ktui._adapters.problems.tracker import ProblemsSnapshot
-from ktui._tui.text.formats import age
-from ktui._tui.text.sanitise import safe
+from ktui.adapters.common.formats import and_more
+from ktui.adapters.problems.model import ProblemKind, Severity
+from ktui.adapters.problems.tracker import ProblemsSnapshot
+from ktui.tui.text.formats import age
+from ktui.tui.text.sanitise import safe
 
 _MIN_NAME_WIDTH: Final = 12
 
@@ -35,7 +35,7 @@ def stopped_groups_notice(view: ProblemsSnapshot, width: int | None = None) -> s
     rest = f"(time lag {time_lag}){and_more(len(notes) - 1)} {state}"
     if width is not None:
         # It imports Rich, which `status` starts without.
-        from ktui._widgets.text.names_in_text import label_name
+        from ktui.widgets.text.names_in_text import label_name
 
         name = label_name(name, max(_MIN_NAME_WIDTH, width - len(f"Group  {rest}")))
     return f"Group {name} {rest}"

@@ -7,15 +7,15 @@ from collections.abc import Iterable, Iterator
 from functools import partial
 from typing import Final
 
-from ktui._adapters.cluster.coordinator_partition import coordinator_partition
-from ktui._adapters.cluster.partition_states import State, stalled_partitions
-from ktui._adapters.cluster.problems.replica_deficits import partition_deficits
-from ktui._adapters.cluster.topic_names import OFFSETS_TOPIC
-from ktui._adapters.cluster.topics import Topic
-from ktui._adapters.problems.model import CONTROL_PLANE_KINDS, Problem, ProblemKind
-from ktui._tui.lists.relations import PROBLEM, Relations, state_words, topics_on_broker
-from ktui._tui.problems.descriptions import problem_title
-from ktui._tui.subject import Kind, Ref, Subject
+from ktui.adapters.cluster.coordinator_partition import coordinator_partition
+from ktui.adapters.cluster.partition_states import State, stalled_partitions
+from ktui.adapters.cluster.problems.replica_deficits import partition_deficits
+from ktui.adapters.cluster.topic_names import OFFSETS_TOPIC
+from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.problems.model import CONTROL_PLANE_KINDS, Problem, ProblemKind
+from ktui.tui.lists.relations import PROBLEM, Relations, state_words, topics_on_broker
+from ktui.tui.problems.descriptions import problem_title
+from ktui.tui.subject import Kind, Ref, Subject
 
 _CLUSTER_WIDE: Final = (ProblemKind.CLUSTER_UNREACHABLE, ProblemKind.CLUSTER_MISMATCH, *CONTROL_PLANE_KINDS)
 _BLOCKING: Final = frozenset({State.OFFLINE, State.UNDER_MIN_ISR, State.STALLED})

@@ -7,21 +7,21 @@ from dataclasses import replace
 from functools import partial
 from typing import Final
 
-from ktui._adapters.cluster.model import ClusterSnapshot
-from ktui._adapters.cluster.topics import TopicMap
-from ktui._adapters.common.formats import counted
-from ktui._adapters.problems.model import Problem, ProblemKind, Severity, SuggestedAction
-from ktui._adapters.problems.tracker import NOT_CHECKED, ProblemsSnapshot
-from ktui._tui.problems.descriptions import SEVERITY_SIGN, SEVERITY_TONE, problem_title
-from ktui._tui.problems.fitted_title import MIN_NAME_WIDTH, fit_problem_title
-from ktui._tui.problems.partition_counts import under_min_isr
-from ktui._tui.text.formats import age, number
-from ktui._tui.text.names import short_name, short_topic
-from ktui._tui.text.sanitise import safe
-from ktui._tui.text.times import TimeFormatter
-from ktui._tui.text.verdict import CONNECTING, OK_SYMBOL, HealthIndicator
-from ktui._widgets.text.cells import Tone
-from ktui._widgets.text.fitting import ELLIPSIS, cut, cut_start, text_width
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.cluster.topics import TopicMap
+from ktui.adapters.common.formats import counted
+from ktui.adapters.problems.model import Problem, ProblemKind, Severity, SuggestedAction
+from ktui.adapters.problems.tracker import NOT_CHECKED, ProblemsSnapshot
+from ktui.tui.problems.descriptions import SEVERITY_SIGN, SEVERITY_TONE, problem_title
+from ktui.tui.problems.fitted_title import MIN_NAME_WIDTH, fit_problem_title
+from ktui.tui.problems.partition_counts import under_min_isr
+from ktui.tui.text.formats import age, number
+from ktui.tui.text.names import short_name, short_topic
+from ktui.tui.text.sanitise import safe
+from ktui.tui.text.times import TimeFormatter
+from ktui.tui.text.verdict import CONNECTING, OK_SYMBOL, HealthIndicator
+from ktui.widgets.text.cells import Tone
+from ktui.widgets.text.fitting import ELLIPSIS, cut, cut_start, text_width
 
 NOT_YET: Final = "○"
 LOCAL: Final = TimeFormatter()

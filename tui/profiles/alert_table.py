@@ -10,9 +10,9 @@ from collections.abc import Iterable, Iterator
 from dataclasses import replace
 from typing import Final
 
-from ktui._adapters.common.secret import Secret
-from ktui._tui.profiles.secret_sources import read_secret
-from ktui._tui.profiles.table import ConfigTable
+from ktui.adapters.common.secret import Secret
+from ktui.tui.profiles.secret_sources import read_secret
+from ktui.tui.profiles.table import ConfigTable
 
 NAME: Final = "alerts"
 _ALERTMANAGER_URL: Final = re.compile(r"https?://[^@?#\s]+/api/v2/alerts/?")

@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterator, Mapping
 from dataclasses import replace
 from typing import Any, Final
 
-from ktui._adapters.authentication.property_aliases import (
+from ktui.adapters.authentication.property_aliases import (
     FILE_PROPERTIES,
     HOST_CHECK,
     JAVA_NAMES,
@@ -14,14 +14,14 @@ from ktui._adapters.authentication.property_aliases import (
     SYSTEM_CAS,
     merge_sasl_credentials,
 )
-from ktui._adapters.authentication.property_values import PropertyValues
-from ktui._adapters.authentication.security import Security
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.common.java_properties import PropertyEntry
-from ktui._adapters.common.text_files import read_text
-from ktui._tui.profiles.secret_sources import SOURCES, read_secret
-from ktui._tui.profiles.table import ConfigTable
-from ktui._tui.profiles.toml_lines import find_setting_line
+from ktui.adapters.authentication.property_values import PropertyValues
+from ktui.adapters.authentication.security import Security
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.common.java_properties import PropertyEntry
+from ktui.adapters.common.text_files import read_text
+from ktui.tui.profiles.secret_sources import SOURCES, read_secret
+from ktui.tui.profiles.table import ConfigTable
+from ktui.tui.profiles.toml_lines import find_setting_line
 
 SECRETS: Final = frozenset({
     "sasl.password", "sasl.jaas.config", "ssl.key.password", "ssl.keystore.password", "ssl.keystore.key",
@@ -41,8 +41,8 @@ def parse_client_security(
     Raises ConfigError with the file, line and setting. The message never contains a secret.
     """
     # Imported lazily, because only a profile with a client table needs the readers of keystores and JAAS.
-    from ktui._adapters.authentication.client_properties import security_from_properties
-    from ktui._adapters.authentication.property_uses import account_for
+    from ktui.adapters.authentication.client_properties import security_from_properties
+    from ktui.adapters.authentication.property_uses import account_for
 
     entries: dict[str, PropertyEntry] = {}
     as_written: dict[str, PropertyEntry] = {}

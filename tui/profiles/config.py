@@ -15,14 +15,14 @@ from functools import partial
 from pathlib import Path
 from typing import Final
 
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.common.text_files import read_text, typographic_quote_message
-from ktui._frozen import frozen
-from ktui._tui.actions.commands import BY_NAME
-from ktui._tui.profiles.location import default_config_path
-from ktui._tui.profiles.profile import Profile, parse_profile
-from ktui._tui.profiles.secret_sources import is_open_to_others
-from ktui._tui.profiles.table import ConfigTable
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.common.text_files import read_text, typographic_quote_message
+from ktui.frozen import frozen
+from ktui.tui.actions.commands import BY_NAME
+from ktui.tui.profiles.location import default_config_path
+from ktui.tui.profiles.profile import Profile, parse_profile
+from ktui.tui.profiles.secret_sources import is_open_to_others
+from ktui.tui.profiles.table import ConfigTable
 
 _MODIFIER: Final = re.compile(r"(ctrl|control|strg|c|alt|option|shift)\s*[-+]\s*(?=\S)")
 _MODIFIERS: Final = {"control": "ctrl", "strg": "ctrl", "c": "ctrl", "option": "alt"}

@@ -5,11 +5,11 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import TYPE_CHECKING
 
-from ktui._adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.connections.config import ConnectionConfig
 
 if TYPE_CHECKING:
-    from ktui._adapters.tunnels.tunnel import Tunnel
-    from ktui._tui.profiles.profile import Profile
+    from ktui.adapters.tunnels.tunnel import Tunnel
+    from ktui.tui.profiles.profile import Profile
 
 
 def profile_connection_config(profile: Profile) -> ConnectionConfig:
@@ -68,6 +68,6 @@ def parse_optional_tunnel(text: str | None) -> Tunnel | None:
     """Parse a `--via` value into a tunnel, or return None if it is empty. Raises ConfigError if it is invalid."""
     if not text:
         return None
-    from ktui._adapters.tunnels.parse import parse_via
+    from ktui.adapters.tunnels.parse import parse_via
 
     return parse_via(text)

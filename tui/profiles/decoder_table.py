@@ -6,10 +6,10 @@ import os
 import shlex
 from collections.abc import Iterator
 
-from ktui._adapters.common.data_formats import DecoderCommand
-from ktui._adapters.common.decoded_text import RecordPart
-from ktui._tui.profiles.table import ConfigTable
-from ktui._tui.profiles.topic_patterns import parse_topic_patterns
+from ktui.adapters.common.data_formats import DecoderCommand
+from ktui.adapters.common.decoded_text import RecordPart
+from ktui.tui.profiles.table import ConfigTable
+from ktui.tui.profiles.topic_patterns import parse_topic_patterns
 
 
 def parse_decoder_commands(profile: ConfigTable) -> tuple[DecoderCommand, ...]:

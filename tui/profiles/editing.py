@@ -8,9 +8,9 @@ import subprocess
 from pathlib import Path
 from typing import Final
 
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.common.text_files import read_text
-from ktui._tui.profiles.toml_lines import find_setting_line
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.common.text_files import read_text
+from ktui.tui.profiles.toml_lines import find_setting_line
 
 _EDITORS_WITH_LINE_ARGUMENT: Final = frozenset(
     {"vi", "vim", "nvim", "nano", "emacs", "emacsclient", "micro", "kak", "hx"}

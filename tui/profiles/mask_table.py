@@ -6,10 +6,10 @@ import re
 from collections.abc import Iterator
 from typing import Final
 
-from ktui._adapters.common.decoded_text import RecordPart
-from ktui._adapters.common.masking import MaskRule, parse_mask_path
-from ktui._tui.profiles.table import ConfigTable
-from ktui._tui.profiles.topic_patterns import parse_topic_patterns
+from ktui.adapters.common.decoded_text import RecordPart
+from ktui.adapters.common.masking import MaskRule, parse_mask_path
+from ktui.tui.profiles.table import ConfigTable
+from ktui.tui.profiles.topic_patterns import parse_topic_patterns
 
 _PATH: Final = re.compile(r"""(?:"[^"]*"|'[^']*'|\[[^]]*\]|[^\s,;"'[])+""")
 """One path in a list that is separated by commas, semicolons or spaces."""

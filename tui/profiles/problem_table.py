@@ -6,10 +6,10 @@ from difflib import get_close_matches
 from fnmatch import fnmatchcase
 from typing import Final
 
-from ktui._adapters.alerts.model import BLIND
-from ktui._adapters.problems.limits import NO_LIMITS, ProblemLimits
-from ktui._adapters.problems.model import ProblemKind
-from ktui._tui.profiles.table import ConfigTable
+from ktui.adapters.alerts.model import BLIND
+from ktui.adapters.problems.limits import NO_LIMITS, ProblemLimits
+from ktui.adapters.problems.model import ProblemKind
+from ktui.tui.profiles.table import ConfigTable
 
 SETTINGS: Final = ("groups", "ignore", "always_running")
 _KINDS: Final = (*ProblemKind, BLIND)
@@ -39,7 +39,7 @@ def _parse_lag_threshold(groups: ConfigTable, pattern: str) -> float:
     """Return the time lag threshold for a group pattern, in seconds. Raises ConfigError if it is invalid or
     below 5 minutes.
     """
-    from ktui._adapters.parsing.durations import parse_duration_ms
+    from ktui.adapters.parsing.durations import parse_duration_ms
 
     text = groups.get_string(pattern) or ""
     try:

@@ -8,25 +8,25 @@ from difflib import get_close_matches
 from functools import partial
 from typing import Final
 
-from ktui._adapters.authentication.security import Security
-from ktui._adapters.client.connections.config import COLORS
-from ktui._adapters.common.addresses import Address, parse_addresses, parse_host_port
-from ktui._adapters.common.data_formats import DecoderCommand
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.common.masking import MaskRule
-from ktui._adapters.common.metrics_urls import check_template
-from ktui._adapters.common.schema_file import SchemaFile
-from ktui._adapters.common.web_address import WebAddress, parse_web_addresses
-from ktui._adapters.problems.limits import NO_LIMITS, ProblemLimits
-from ktui._frozen import frozen
-from ktui._tui.profiles.alert_table import parse_alert_tables
-from ktui._tui.profiles.client_settings import parse_client_security, secret_sources, with_dotted_names
-from ktui._tui.profiles.decoder_table import parse_decoder_commands
-from ktui._tui.profiles.mask_table import parse_mask_rules
-from ktui._tui.profiles.problem_table import parse_problem_limits
-from ktui._tui.profiles.schema_table import parse_schema_files
-from ktui._tui.profiles.table import ConfigTable
-from ktui._tui.profiles.topic_patterns import parse_topic_patterns
+from ktui.adapters.authentication.security import Security
+from ktui.adapters.client.connections.config import COLORS
+from ktui.adapters.common.addresses import Address, parse_addresses, parse_host_port
+from ktui.adapters.common.data_formats import DecoderCommand
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.common.masking import MaskRule
+from ktui.adapters.common.metrics_urls import check_template
+from ktui.adapters.common.schema_file import SchemaFile
+from ktui.adapters.common.web_address import WebAddress, parse_web_addresses
+from ktui.adapters.problems.limits import NO_LIMITS, ProblemLimits
+from ktui.frozen import frozen
+from ktui.tui.profiles.alert_table import parse_alert_tables
+from ktui.tui.profiles.client_settings import parse_client_security, secret_sources, with_dotted_names
+from ktui.tui.profiles.decoder_table import parse_decoder_commands
+from ktui.tui.profiles.mask_table import parse_mask_rules
+from ktui.tui.profiles.problem_table import parse_problem_limits
+from ktui.tui.profiles.schema_table import parse_schema_files
+from ktui.tui.profiles.table import ConfigTable
+from ktui.tui.profiles.topic_patterns import parse_topic_patterns
 
 _ADDRESS_SETTINGS: Final = ("bootstrap_servers", "bootstrap_controllers", "zookeeper")
 _FILE_SETTINGS: Final = ("command_config", "controller_command_config", "zk_config")
@@ -234,7 +234,7 @@ def _parse_registry_url(table: ConfigTable) -> str | None:
     url = table.get_string("schema_registry")
     if url is None:
         return None
-    from ktui._adapters.records.decoding.schemas import validate_registry_url
+    from ktui.adapters.records.decoding.schemas import validate_registry_url
 
     try:
         return validate_registry_url(url)
@@ -256,7 +256,7 @@ def _parse_via_setting(table: ConfigTable) -> str | None:
     text = table.get_string("via")
     if text is None:
         return None
-    from ktui._adapters.tunnels.parse import parse_via
+    from ktui.adapters.tunnels.parse import parse_via
 
     try:
         parse_via(text)

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from typing import Final
 
-from ktui._tui.profiles.url_logins import redact_url_logins
+from ktui.tui.profiles.url_logins import redact_url_logins
 
 _SECRET: Final = re.compile(
     r"""(?:(?<![\w."'-])(?>[\w."'-]*(?:password|secret|jaas|keystore\.key|key\.pem|token))[\w."'-]*+|\b(?:command|alerts)["']?|\bvia["']?(?!\s*=\s*["'](?:ssh|socks5h?|http):))\s*=\s*(?P<value>.*)""",

@@ -6,12 +6,12 @@ from collections.abc import Mapping
 from contextlib import suppress
 from dataclasses import replace
 
-from ktui._adapters.client.connections.config import ConnectionConfig, is_production
-from ktui._adapters.client.connections.guarded_profiles import with_masks
-from ktui._adapters.common.addresses import is_loopback
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.common.guarded_profile import GuardedProfile
-from ktui._tui.profiles.profile import Profile
+from ktui.adapters.client.connections.config import ConnectionConfig, is_production
+from ktui.adapters.client.connections.guarded_profiles import with_masks
+from ktui.adapters.common.addresses import is_loopback
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.common.guarded_profile import GuardedProfile
+from ktui.tui.profiles.profile import Profile
 
 
 def with_guarded_profiles(target: ConnectionConfig, profiles: Mapping[str, Profile]) -> ConnectionConfig:
@@ -48,7 +48,7 @@ def _endpoints(cluster: Profile | ConnectionConfig) -> set[tuple[str, int, str]]
     """Return each host and port, with the chroot that tells apart the clusters of one ZooKeeper ensemble."""
     found = [(address, "") for address in (*cluster.bootstrap_servers, *cluster.bootstrap_controllers)]
     if cluster.zookeeper:
-        from ktui._adapters.zookeeper.connection.ensemble import parse_ensemble
+        from ktui.adapters.zookeeper.connection.ensemble import parse_ensemble
 
         with suppress(ConfigError):  # Connecting reports it.
             ensemble = parse_ensemble(cluster.zookeeper, "zookeeper")

@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Final
 
-from ktui._adapters.common.decoded_text import RecordPart
-from ktui._adapters.common.schema_file import SchemaFile
-from ktui._tui.profiles.table import ConfigTable
-from ktui._tui.profiles.topic_patterns import parse_topic_patterns
+from ktui.adapters.common.decoded_text import RecordPart
+from ktui.adapters.common.schema_file import SchemaFile
+from ktui.tui.profiles.table import ConfigTable
+from ktui.tui.profiles.topic_patterns import parse_topic_patterns
 
 _MESSAGE_SEPARATOR: Final = "#"
 """The separator between a file name and the name of a Protobuf message."""

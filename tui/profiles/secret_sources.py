@@ -15,11 +15,11 @@ from functools import partial
 from pathlib import Path
 from typing import Any, Final
 
-from ktui._adapters.common.errors import ConfigError, PromptRequiredError
-from ktui._adapters.common.line_limit import MAX_CANONICAL_BYTES
-from ktui._adapters.common.secret import Secret
-from ktui._adapters.common.text_files import decode_text_file, read_text
-from ktui._tui.profiles.table import ConfigTable
+from ktui.adapters.common.errors import ConfigError, PromptRequiredError
+from ktui.adapters.common.line_limit import MAX_CANONICAL_BYTES
+from ktui.adapters.common.secret import Secret
+from ktui.adapters.common.text_files import decode_text_file, read_text
+from ktui.tui.profiles.table import ConfigTable
 
 SOURCES: Final = ("env", "file", "command", "prompt")
 GROUP_AND_WORLD_MODE: Final = stat.S_IRWXG | stat.S_IRWXO

@@ -9,9 +9,9 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
-from ktui._adapters.common.errors import ConfigError
-from ktui._frozen import frozen
-from ktui._tui.profiles.toml_lines import find_setting_line
+from ktui.adapters.common.errors import ConfigError
+from ktui.frozen import frozen
+from ktui.tui.profiles.toml_lines import find_setting_line
 
 
 @frozen
@@ -69,7 +69,7 @@ class ConfigTable:
         """
         value = self.values.get(name)
         if isinstance(value, str):
-            from ktui._adapters.parsing.sizes import parse_size_bytes
+            from ktui.adapters.parsing.sizes import parse_size_bytes
 
             with suppress(ValueError):
                 value = parse_size_bytes(value)

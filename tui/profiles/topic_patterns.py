@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from typing import Final
 
-from ktui._tui.profiles.table import ConfigTable
+from ktui.tui.profiles.table import ConfigTable
 
 _SEPARATORS: Final = re.compile(r"[\s,;]+")
 """The separators between patterns. A topic name cannot contain any of them."""

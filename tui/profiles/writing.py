@@ -9,9 +9,9 @@ from collections.abc import Iterator, Mapping
 from pathlib import Path
 from typing import Any, Final
 
-from ktui._adapters.common.atomic_file import write_atomically
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.common.text_files import decode_text_file, is_utf_16, read_bytes
+from ktui.adapters.common.atomic_file import write_atomically
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.common.text_files import decode_text_file, is_utf_16, read_bytes
 
 _BARE_KEY: Final = re.compile(r"[A-Za-z0-9_-]+")
 

@@ -5,16 +5,16 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any, Final
 
-from ktui._frozen import frozen
-from ktui._tui.actions.command import Command, CommandLocation, HelpGroup
-from ktui._tui.actions.resource_type import ResourceType
-from ktui._tui.actions.screen import Screen
-from ktui._tui.actions.selection import Resource
-from ktui._tui.resources.topics import TOPICS_FILTER
+from ktui.frozen import frozen
+from ktui.tui.actions.command import Command, CommandLocation, HelpGroup
+from ktui.tui.actions.resource_type import ResourceType
+from ktui.tui.actions.screen import Screen
+from ktui.tui.actions.selection import Resource
+from ktui.tui.resources.topics import TOPICS_FILTER
 
 if TYPE_CHECKING:
-    from ktui._adapters.acls.model import AclEntry
-    from ktui._tui.actions.required_permissions import DataAccess
+    from ktui.adapters.acls.model import AclEntry
+    from ktui.tui.actions.required_permissions import DataAccess
 
 
 @frozen
@@ -32,7 +32,7 @@ class SelectedAcl(Resource):
 
 def _read_access() -> tuple[DataAccess, ...]:
     """Return the permissions required to view ACLs."""
-    from ktui._tui.actions.required_permissions import DESCRIBE_CLUSTER, SCREEN_NAMES_PERMISSION, DataAccess
+    from ktui.tui.actions.required_permissions import DESCRIBE_CLUSTER, SCREEN_NAMES_PERMISSION, DataAccess
 
     return (
         DataAccess(

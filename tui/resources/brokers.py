@@ -5,18 +5,18 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from typing import TYPE_CHECKING, Any, Final
 
-from ktui._adapters.problems.model import ProblemKind
-from ktui._frozen import frozen
-from ktui._tui.actions.command import Argument, Command, CommandLocation, HelpGroup
-from ktui._tui.actions.page_stack import Location
-from ktui._tui.actions.resource_type import ResourceType
-from ktui._tui.actions.screen import Screen
-from ktui._tui.actions.selection import Resource, Selection, SelectionSource
-from ktui._tui.screen_names import ScreenName
+from ktui.adapters.problems.model import ProblemKind
+from ktui.frozen import frozen
+from ktui.tui.actions.command import Argument, Command, CommandLocation, HelpGroup
+from ktui.tui.actions.page_stack import Location
+from ktui.tui.actions.resource_type import ResourceType
+from ktui.tui.actions.screen import Screen
+from ktui.tui.actions.selection import Resource, Selection, SelectionSource
+from ktui.tui.screen_names import ScreenName
 
 if TYPE_CHECKING:
-    from ktui._adapters.cluster.model import ClusterSnapshot
-    from ktui._tui.actions.required_permissions import DataAccess
+    from ktui.adapters.cluster.model import ClusterSnapshot
+    from ktui.tui.actions.required_permissions import DataAccess
 
 
 @frozen
@@ -92,7 +92,7 @@ NODES: Final = Argument("[ID...|RACK]", names=_complete_broker_or_rack)
 
 def _read_access() -> tuple[DataAccess, ...]:
     """Return the permissions required to view brokers, the quorum and broker configs."""
-    from ktui._tui.actions.required_permissions import (
+    from ktui.tui.actions.required_permissions import (
         CONFIGS_OF_CLUSTER,
         CONFIGS_OF_TOPIC,
         DESCRIBE_CLUSTER,

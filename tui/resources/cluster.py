@@ -5,15 +5,15 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any, Final
 
-from ktui._frozen import frozen
-from ktui._tui.actions.command import Command, CommandLocation, HelpGroup
-from ktui._tui.actions.resource_type import ResourceType
-from ktui._tui.actions.screen import Screen
-from ktui._tui.actions.selection import Resource
-from ktui._tui.resources.topics import TOPICS_FILTER
+from ktui.frozen import frozen
+from ktui.tui.actions.command import Command, CommandLocation, HelpGroup
+from ktui.tui.actions.resource_type import ResourceType
+from ktui.tui.actions.screen import Screen
+from ktui.tui.actions.selection import Resource
+from ktui.tui.resources.topics import TOPICS_FILTER
 
 if TYPE_CHECKING:
-    from ktui._tui.actions.required_permissions import DataAccess
+    from ktui.tui.actions.required_permissions import DataAccess
 
 
 @frozen
@@ -30,7 +30,7 @@ class SelectedRelease(Resource):
 
 def _read_access() -> tuple[DataAccess, ...]:
     """Return the permission required to follow the live metadata log."""
-    from ktui._tui.actions.required_permissions import FOLLOW_LOG, DataAccess
+    from ktui.tui.actions.required_permissions import FOLLOW_LOG, DataAccess
 
     return (
         DataAccess("the live metadata log (`--live-log`)", (FOLLOW_LOG,), "live-log",

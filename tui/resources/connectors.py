@@ -6,19 +6,19 @@ from collections.abc import Mapping
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any, Final
 
-from ktui._adapters.problems.model import ProblemKind
-from ktui._frozen import frozen
-from ktui._tui.actions.command import FILTER, Argument, Command, CommandLocation, HelpGroup
-from ktui._tui.actions.page_stack import Location
-from ktui._tui.actions.resource_type import ResourceType
-from ktui._tui.actions.screen import Screen
-from ktui._tui.actions.selection import Resource, SelectionSource
-from ktui._tui.resources.groups import SelectedGroup
-from ktui._tui.screen_names import ScreenName
+from ktui.adapters.problems.model import ProblemKind
+from ktui.frozen import frozen
+from ktui.tui.actions.command import FILTER, Argument, Command, CommandLocation, HelpGroup
+from ktui.tui.actions.page_stack import Location
+from ktui.tui.actions.resource_type import ResourceType
+from ktui.tui.actions.screen import Screen
+from ktui.tui.actions.selection import Resource, SelectionSource
+from ktui.tui.resources.groups import SelectedGroup
+from ktui.tui.screen_names import ScreenName
 
 if TYPE_CHECKING:
-    from ktui._adapters.live.state_publisher import ClusterState
-    from ktui._tui.actions.required_permissions import DataAccess
+    from ktui.adapters.live.state_publisher import ClusterState
+    from ktui.tui.actions.required_permissions import DataAccess
 
 CONNECTOR: Final = Argument("CONNECTOR", "a connector name")
 
@@ -85,7 +85,7 @@ def _is_connect_configured(state: ClusterState) -> bool:
 
 def _read_access() -> tuple[DataAccess, ...]:
     """Return the access requirements for viewing connectors."""
-    from ktui._tui.actions.required_permissions import DataAccess
+    from ktui.tui.actions.required_permissions import DataAccess
 
     return (
         DataAccess("Kafka Connect connectors", (), "connectors",

@@ -5,16 +5,16 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any, Final
 
-from ktui._frozen import frozen
-from ktui._tui.actions.command import Argument, Command, CommandLocation, HelpGroup
-from ktui._tui.actions.page_stack import Location
-from ktui._tui.actions.resource_type import ResourceType
-from ktui._tui.actions.screen import Screen
-from ktui._tui.actions.selection import Resource, SelectionSource
-from ktui._tui.resources.topics import complete_topic_name
+from ktui.frozen import frozen
+from ktui.tui.actions.command import Argument, Command, CommandLocation, HelpGroup
+from ktui.tui.actions.page_stack import Location
+from ktui.tui.actions.resource_type import ResourceType
+from ktui.tui.actions.screen import Screen
+from ktui.tui.actions.selection import Resource, SelectionSource
+from ktui.tui.resources.topics import complete_topic_name
 
 if TYPE_CHECKING:
-    from ktui._tui.actions.required_permissions import DataAccess
+    from ktui.tui.actions.required_permissions import DataAccess
 
 SCREEN: Final = "dlq"
 
@@ -39,7 +39,7 @@ class SelectedDeadLetters(Resource):
 
 def _dead_letters_location(view: SelectionSource) -> Location:
     """Return the dead-letter screen for the selected topic if it may hold dead letters, or else the topic picker."""
-    from ktui._adapters.dlq.names import may_be_dead_letter_topic
+    from ktui.adapters.dlq.names import may_be_dead_letter_topic
 
     topic = view.current_topic()
     connectors = view.cluster_state.connectors.connectors or ()
@@ -51,7 +51,7 @@ def _dead_letters_location(view: SelectionSource) -> Location:
 
 def _read_access() -> tuple[DataAccess, ...]:
     """Return the permissions required to view dead-letter records."""
-    from ktui._tui.actions.required_permissions import READ_TOPIC, SCREEN_NAMES_PERMISSION, DataAccess
+    from ktui.tui.actions.required_permissions import READ_TOPIC, SCREEN_NAMES_PERMISSION, DataAccess
 
     return (
         DataAccess(

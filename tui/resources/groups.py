@@ -6,18 +6,18 @@ from collections.abc import Mapping
 from dataclasses import field
 from typing import TYPE_CHECKING, Any, Final
 
-from ktui._adapters.problems.model import ProblemKind
-from ktui._frozen import frozen
-from ktui._tui.actions.command import FILTER, Argument, Command, CommandLocation, HelpGroup
-from ktui._tui.actions.page_stack import Location
-from ktui._tui.actions.resource_type import ResourceType
-from ktui._tui.actions.screen import Screen
-from ktui._tui.actions.selection import Resource, Selection, SelectionSource
-from ktui._tui.screen_names import ScreenName
+from ktui.adapters.problems.model import ProblemKind
+from ktui.frozen import frozen
+from ktui.tui.actions.command import FILTER, Argument, Command, CommandLocation, HelpGroup
+from ktui.tui.actions.page_stack import Location
+from ktui.tui.actions.resource_type import ResourceType
+from ktui.tui.actions.screen import Screen
+from ktui.tui.actions.selection import Resource, Selection, SelectionSource
+from ktui.tui.screen_names import ScreenName
 
 if TYPE_CHECKING:
-    from ktui._adapters.live.state_publisher import ClusterState
-    from ktui._tui.actions.required_permissions import DataAccess
+    from ktui.adapters.live.state_publisher import ClusterState
+    from ktui.tui.actions.required_permissions import DataAccess
 
 
 @frozen
@@ -62,7 +62,7 @@ def _has_group_data(state: ClusterState) -> bool:
 
 def _read_access() -> tuple[DataAccess, ...]:
     """Return the permissions required to view groups, their lag, its causes and their history."""
-    from ktui._tui.actions.required_permissions import (
+    from ktui.tui.actions.required_permissions import (
         CONFIGS_OF_GROUP,
         DESCRIBE_CLUSTER,
         DESCRIBE_GROUP,

@@ -5,18 +5,18 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any, Final
 
-from ktui._adapters.cluster.model import BrokerState
-from ktui._frozen import frozen
-from ktui._tui.actions.command import Command, CommandLocation, HelpGroup
-from ktui._tui.actions.page_stack import Location
-from ktui._tui.actions.resource_type import ResourceType
-from ktui._tui.actions.screen import Screen
-from ktui._tui.actions.selection import Resource, SelectionSource
-from ktui._tui.resources.brokers import BROKER, SelectedBroker
-from ktui._tui.screen_names import ScreenName
+from ktui.adapters.cluster.model import BrokerState
+from ktui.frozen import frozen
+from ktui.tui.actions.command import Command, CommandLocation, HelpGroup
+from ktui.tui.actions.page_stack import Location
+from ktui.tui.actions.resource_type import ResourceType
+from ktui.tui.actions.screen import Screen
+from ktui.tui.actions.selection import Resource, SelectionSource
+from ktui.tui.resources.brokers import BROKER, SelectedBroker
+from ktui.tui.screen_names import ScreenName
 
 if TYPE_CHECKING:
-    from ktui._tui.actions.required_permissions import DataAccess
+    from ktui.tui.actions.required_permissions import DataAccess
 
 
 @frozen
@@ -46,7 +46,7 @@ def _log_levels_location(view: SelectionSource) -> Location | None:
 
 def _read_access() -> tuple[DataAccess, ...]:
     """Return the permissions required to view log levels."""
-    from ktui._tui.actions.required_permissions import CONFIGS_OF_CLUSTER, SCREEN_NAMES_PERMISSION, DataAccess
+    from ktui.tui.actions.required_permissions import CONFIGS_OF_CLUSTER, SCREEN_NAMES_PERMISSION, DataAccess
 
     return (
         DataAccess("broker log levels", (CONFIGS_OF_CLUSTER,), "log-levels", ("broker log-level",),

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from typing import Final, NamedTuple
 
-from ktui._tui.actions.page_stack import Location
-from ktui._tui.screen_names import ScreenName
+from ktui.tui.actions.page_stack import Location
+from ktui.tui.screen_names import ScreenName
 
 
 class PageTab(NamedTuple):

@@ -5,22 +5,22 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import TYPE_CHECKING, Final
 
-from ktui._adapters.problems.model import ProblemKind
-from ktui._tui.actions.command import Command, CommandLocation, HelpGroup
-from ktui._tui.actions.resource_type import ResourceType
-from ktui._tui.actions.screen import Screen
-from ktui._tui.resources.topics import TOPIC, TOPICS_FILTER
+from ktui.adapters.problems.model import ProblemKind
+from ktui.tui.actions.command import Command, CommandLocation, HelpGroup
+from ktui.tui.actions.resource_type import ResourceType
+from ktui.tui.actions.screen import Screen
+from ktui.tui.resources.topics import TOPIC, TOPICS_FILTER
 
 if TYPE_CHECKING:
-    from ktui._adapters.cluster.model import ClusterSnapshot
-    from ktui._tui.actions.required_permissions import DataAccess
+    from ktui.adapters.cluster.model import ClusterSnapshot
+    from ktui.tui.actions.required_permissions import DataAccess
 
 
 def offline_commands(snapshot: ClusterSnapshot, topic: str | None = None) -> frozenset[str]:
     """Return the commands to offer while the topic, or else the cluster, has a replica to elect uncleanly."""
-    from ktui._adapters.cluster.leaderless import has_electable_replica
-    from ktui._adapters.cluster.misreported_brokers import brokers_without_listener
-    from ktui._adapters.cluster.model import BrokerState
+    from ktui.adapters.cluster.leaderless import has_electable_replica
+    from ktui.adapters.cluster.misreported_brokers import brokers_without_listener
+    from ktui.adapters.cluster.model import BrokerState
 
     if brokers_without_listener(snapshot.faults):  # A partition may have a leader that ktui cannot see.
         return frozenset()
@@ -33,7 +33,7 @@ def offline_commands(snapshot: ClusterSnapshot, topic: str | None = None) -> fro
 
 def _read_access() -> tuple[DataAccess, ...]:
     """Return the permissions required to view partition reassignments."""
-    from ktui._tui.actions.required_permissions import DESCRIBE_CLUSTER, SCREEN_NAMES_PERMISSION, DataAccess
+    from ktui.tui.actions.required_permissions import DESCRIBE_CLUSTER, SCREEN_NAMES_PERMISSION, DataAccess
 
     return (
         DataAccess("partition reassignments", (DESCRIBE_CLUSTER,), "moves", ("partition reassignments",),

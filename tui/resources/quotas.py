@@ -5,15 +5,15 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any, Final
 
-from ktui._frozen import frozen
-from ktui._tui.actions.command import FILTER, Command, CommandLocation, HelpGroup
-from ktui._tui.actions.resource_type import ResourceType
-from ktui._tui.actions.screen import Screen
-from ktui._tui.actions.selection import Resource
+from ktui.frozen import frozen
+from ktui.tui.actions.command import FILTER, Command, CommandLocation, HelpGroup
+from ktui.tui.actions.resource_type import ResourceType
+from ktui.tui.actions.screen import Screen
+from ktui.tui.actions.selection import Resource
 
 if TYPE_CHECKING:
-    from ktui._adapters.acls.model import Quota
-    from ktui._tui.actions.required_permissions import DataAccess
+    from ktui.adapters.acls.model import Quota
+    from ktui.tui.actions.required_permissions import DataAccess
 
 
 @frozen
@@ -26,29 +26,29 @@ class SelectedQuota(Resource):
     @staticmethod
     def is_editable(quota: Quota) -> bool:
         """Return whether ktui can change the quota, which requires that it supports all of the quota's entity types."""
-        from ktui._adapters.acls.quota_precedence import KINDS
+        from ktui.adapters.acls.quota_precedence import KINDS
 
         return quota.entity.keys() <= {*KINDS}
 
     @property
     def values(self) -> Mapping[str, Any]:
         """Return the quota's entity as the fields of a change, with no specific quota keys."""
-        from ktui._adapters.changes.quotas.quota_fields import entity_values
+        from ktui.adapters.changes.quotas.quota_fields import entity_values
 
         return {**entity_values(self.quota.entity), "keys": ()}
 
     @property
     def text(self) -> str:
         """Return the quota's entity as text."""
-        from ktui._adapters.acls.quota_precedence import entity_text
+        from ktui.adapters.acls.quota_precedence import entity_text
 
         return entity_text(self.quota.entity)
 
     @property
     def offered(self) -> Mapping[str, str]:
         """Return the current quota values as the initial text of the form's inputs."""
-        from ktui._adapters.acls.quota_limits import BY_KEY
-        from ktui._adapters.changes.quotas.quota_fields import format_quota_input
+        from ktui.adapters.acls.quota_limits import BY_KEY
+        from ktui.adapters.changes.quotas.quota_fields import format_quota_input
 
         return {
             key: format_quota_input(key, value) for key, value in self.quota.limits.items() if key in BY_KEY
@@ -57,7 +57,7 @@ class SelectedQuota(Resource):
 
 def _read_access() -> tuple[DataAccess, ...]:
     """Return the permissions required to view quotas."""
-    from ktui._tui.actions.required_permissions import CONFIGS_OF_CLUSTER, SCREEN_NAMES_PERMISSION, DataAccess
+    from ktui.tui.actions.required_permissions import CONFIGS_OF_CLUSTER, SCREEN_NAMES_PERMISSION, DataAccess
 
     return (
         DataAccess(

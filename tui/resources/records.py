@@ -7,19 +7,19 @@ from collections.abc import Mapping
 from dataclasses import field, replace
 from typing import TYPE_CHECKING, Any, Final
 
-from ktui._frozen import frozen
-from ktui._tui.actions.command import Argument, Command, CommandLocation, HelpGroup
-from ktui._tui.actions.page_stack import Location
-from ktui._tui.actions.resource_type import ResourceType
-from ktui._tui.actions.screen import Screen
-from ktui._tui.actions.selection import Resource, SelectionSource
-from ktui._tui.resources.topics import complete_topic_name
-from ktui._tui.screen_names import ScreenName
+from ktui.frozen import frozen
+from ktui.tui.actions.command import Argument, Command, CommandLocation, HelpGroup
+from ktui.tui.actions.page_stack import Location
+from ktui.tui.actions.resource_type import ResourceType
+from ktui.tui.actions.screen import Screen
+from ktui.tui.actions.selection import Resource, SelectionSource
+from ktui.tui.resources.topics import complete_topic_name
+from ktui.tui.screen_names import ScreenName
 
 if TYPE_CHECKING:
-    from ktui._adapters.records.decoding.format_sample import Samples
-    from ktui._adapters.records.record import Record
-    from ktui._tui.actions.required_permissions import DataAccess
+    from ktui.adapters.records.decoding.format_sample import Samples
+    from ktui.adapters.records.record import Record
+    from ktui.tui.actions.required_permissions import DataAccess
 
 
 @frozen
@@ -43,8 +43,8 @@ def tail_filter(text: str) -> str:
     A single word becomes a key filter, unless it is a filter or a mistyped comparison, such as `size>1MB`. Any other
     text is in the filter syntax of `/`.
     """
-    from ktui._adapters.records.filters.key_words import is_comparison, is_search_pattern, key_filter_for
-    from ktui._adapters.records.filters.parser import parse_filter
+    from ktui.adapters.records.filters.key_words import is_comparison, is_search_pattern, key_filter_for
+    from ktui.adapters.records.filters.parser import parse_filter
 
     bare = text.strip()
     if is_search_pattern(bare):
@@ -76,7 +76,7 @@ def _complete_start_position(_: object, typed: str) -> tuple[str, ...]:
 
 def _complete_format(_: object, typed: str) -> tuple[str, ...]:
     """Return the key and value formats that begin with the typed prefix."""
-    from ktui._adapters.common.data_formats import DataFormat
+    from ktui.adapters.common.data_formats import DataFormat
 
     return tuple(str(form) for form in DataFormat if form.startswith(typed.lower()))
 
@@ -95,7 +95,7 @@ def _selected_tail_location(view: SelectionSource) -> Location:
 
 def _read_access() -> tuple[DataAccess, ...]:
     """Return the permissions required to read records."""
-    from ktui._tui.actions.required_permissions import READ_TOPIC, SCREEN_NAMES_PERMISSION, DataAccess
+    from ktui.tui.actions.required_permissions import READ_TOPIC, SCREEN_NAMES_PERMISSION, DataAccess
 
     return (
         DataAccess(

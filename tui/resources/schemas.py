@@ -5,17 +5,17 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any, Final
 
-from ktui._frozen import frozen
-from ktui._tui.actions.command import Command, CommandLocation, HelpGroup
-from ktui._tui.actions.page_stack import Location
-from ktui._tui.actions.resource_type import ResourceType
-from ktui._tui.actions.screen import Screen
-from ktui._tui.actions.selection import Resource, SelectionSource
-from ktui._tui.resources.topics import TOPICS_FILTER
-from ktui._tui.screen_names import ScreenName
+from ktui.frozen import frozen
+from ktui.tui.actions.command import Command, CommandLocation, HelpGroup
+from ktui.tui.actions.page_stack import Location
+from ktui.tui.actions.resource_type import ResourceType
+from ktui.tui.actions.screen import Screen
+from ktui.tui.actions.selection import Resource, SelectionSource
+from ktui.tui.resources.topics import TOPICS_FILTER
+from ktui.tui.screen_names import ScreenName
 
 if TYPE_CHECKING:
-    from ktui._tui.actions.required_permissions import DataAccess
+    from ktui.tui.actions.required_permissions import DataAccess
 
 
 @frozen
@@ -43,7 +43,7 @@ def _selected_schema_location(view: SelectionSource) -> Location | None:
 
 def _read_access() -> tuple[DataAccess, ...]:
     """Return the access requirements for viewing schemas."""
-    from ktui._tui.actions.required_permissions import DataAccess
+    from ktui.tui.actions.required_permissions import DataAccess
 
     return (
         DataAccess("schemas", (), "schemas",

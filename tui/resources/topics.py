@@ -6,17 +6,17 @@ from collections.abc import Iterator
 from dataclasses import replace
 from typing import TYPE_CHECKING, Final
 
-from ktui._tui.actions.command import Argument, Command, CommandError, CommandLocation, HelpGroup
-from ktui._tui.actions.page_stack import Location
-from ktui._tui.actions.resource_type import ResourceType
-from ktui._tui.actions.screen import Screen
-from ktui._tui.actions.selection import Selection, SelectionSource
-from ktui._tui.lists.partition_name import split_partition_name
-from ktui._tui.screen_names import ScreenName
+from ktui.tui.actions.command import Argument, Command, CommandError, CommandLocation, HelpGroup
+from ktui.tui.actions.page_stack import Location
+from ktui.tui.actions.resource_type import ResourceType
+from ktui.tui.actions.screen import Screen
+from ktui.tui.actions.selection import Selection, SelectionSource
+from ktui.tui.lists.partition_name import split_partition_name
+from ktui.tui.screen_names import ScreenName
 
 if TYPE_CHECKING:
-    from ktui._adapters.cluster.model import ClusterSnapshot
-    from ktui._tui.actions.required_permissions import DataAccess
+    from ktui.adapters.cluster.model import ClusterSnapshot
+    from ktui.tui.actions.required_permissions import DataAccess
 
 
 def complete_topic_name(snapshot: ClusterSnapshot, start: str) -> Iterator[str]:
@@ -30,7 +30,7 @@ def complete_topic_name(snapshot: ClusterSnapshot, start: str) -> Iterator[str]:
 
 
 def _names_with_prefix(snapshot: ClusterSnapshot, start: str) -> Iterator[str]:
-    from ktui._tui.lists.name_order import count_names_before
+    from ktui.tui.lists.name_order import count_names_before
 
     topics = snapshot.topics
     for index in range(count_names_before(topics, start), len(topics)):
@@ -86,7 +86,7 @@ def _chart_location(view: SelectionSource) -> Location:
     """Return the location of the chart for the marked rows, or else the selected broker or topic, or else the
     cluster.
     """
-    from ktui._tui.text.chart_data import make_chart_subject
+    from ktui.tui.text.chart_data import make_chart_subject
 
     chosen = view.current_selection()
     if chosen.is_marked:
@@ -98,7 +98,7 @@ def _chart_location(view: SelectionSource) -> Location:
 
 def _charted_topics(location: Location) -> tuple[str, ...]:
     """Return the names of the topics that the chart at this location shows."""
-    from ktui._tui.text.chart_data import subject_topics
+    from ktui.tui.text.chart_data import subject_topics
 
     return subject_topics(location.subject)
 
@@ -119,7 +119,7 @@ TOPICS_FILTER: Final = Argument("[filter]", names=complete_topic_name)
 
 def _read_access() -> tuple[DataAccess, ...]:
     """Return the permissions required to view topics, their configs, disk usage and producers."""
-    from ktui._tui.actions.required_permissions import (
+    from ktui.tui.actions.required_permissions import (
         CONFIGS_OF_TOPIC,
         DESCRIBE_CLUSTER,
         DESCRIBE_GROUP,

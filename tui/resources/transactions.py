@@ -5,20 +5,20 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any, Final
 
-from ktui._adapters.cluster.topic_names import OFFSETS_TOPIC
-from ktui._adapters.problems.model import TRANSACTION_KINDS, ProblemKind
-from ktui._adapters.transactions.verdict import TransactionStatus
-from ktui._frozen import frozen
-from ktui._tui.actions.command import FILTER, Argument, Command, CommandLocation, HelpGroup
-from ktui._tui.actions.resource_type import ResourceType
-from ktui._tui.actions.screen import Screen
-from ktui._tui.actions.selection import Resource, Selection
-from ktui._tui.screen_names import ScreenName
+from ktui.adapters.cluster.topic_names import OFFSETS_TOPIC
+from ktui.adapters.problems.model import TRANSACTION_KINDS, ProblemKind
+from ktui.adapters.transactions.verdict import TransactionStatus
+from ktui.frozen import frozen
+from ktui.tui.actions.command import FILTER, Argument, Command, CommandLocation, HelpGroup
+from ktui.tui.actions.resource_type import ResourceType
+from ktui.tui.actions.screen import Screen
+from ktui.tui.actions.selection import Resource, Selection
+from ktui.tui.screen_names import ScreenName
 
 if TYPE_CHECKING:
-    from ktui._adapters.live.state_publisher import ClusterState
-    from ktui._adapters.transactions.model import PartitionTransaction
-    from ktui._tui.actions.required_permissions import DataAccess
+    from ktui.adapters.live.state_publisher import ClusterState
+    from ktui.adapters.transactions.model import PartitionTransaction
+    from ktui.tui.actions.required_permissions import DataAccess
 
 
 @frozen
@@ -59,9 +59,9 @@ def blocking_transaction(group: str, state: ClusterState) -> SelectedTransaction
 
 def _read_access() -> tuple[DataAccess, ...]:
     """Return the permissions required to find open transactions and to get a verdict on them."""
-    from ktui._adapters.acls.model import ResourceKind
-    from ktui._adapters.client.protocol.acl_operation import AclOperation
-    from ktui._tui.actions.required_permissions import READ_TOPIC, DataAccess, RequiredPermission
+    from ktui.adapters.acls.model import ResourceKind
+    from ktui.adapters.client.protocol.acl_operation import AclOperation
+    from ktui.tui.actions.required_permissions import READ_TOPIC, DataAccess, RequiredPermission
 
     describe_id = RequiredPermission(AclOperation.DESCRIBE, ResourceKind.TRANSACTIONAL_ID)
     return (

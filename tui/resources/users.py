@@ -5,14 +5,14 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any, Final
 
-from ktui._frozen import frozen
-from ktui._tui.actions.command import FILTER, Argument, Command, CommandLocation, HelpGroup
-from ktui._tui.actions.resource_type import ResourceType
-from ktui._tui.actions.screen import Screen
-from ktui._tui.actions.selection import Resource, Selection
+from ktui.frozen import frozen
+from ktui.tui.actions.command import FILTER, Argument, Command, CommandLocation, HelpGroup
+from ktui.tui.actions.resource_type import ResourceType
+from ktui.tui.actions.screen import Screen
+from ktui.tui.actions.selection import Resource, Selection
 
 if TYPE_CHECKING:
-    from ktui._tui.actions.required_permissions import DataAccess
+    from ktui.tui.actions.required_permissions import DataAccess
 
 
 @frozen
@@ -37,7 +37,7 @@ USER: Final = Argument("USER", "a user name", about=lambda name: Selection(resou
 
 def _read_access() -> tuple[DataAccess, ...]:
     """Return the permissions required to view SCRAM users."""
-    from ktui._tui.actions.required_permissions import DESCRIBE_CLUSTER, SCREEN_NAMES_PERMISSION, DataAccess
+    from ktui.tui.actions.required_permissions import DESCRIBE_CLUSTER, SCREEN_NAMES_PERMISSION, DataAccess
 
     return (
         DataAccess(

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from ktui._adapters.acls.evaluate import AccessVerdict
+from ktui.adapters.acls.evaluate import AccessVerdict
 
 
 def access_label(verdict: AccessVerdict) -> str:

@@ -7,7 +7,7 @@ from collections.abc import Iterable
 from dataclasses import replace
 from typing import Final
 
-from ktui._adapters.cluster.model import NEVER_REACHED, UNREACHABLE_LISTENERS, ReadFailure
+from ktui.adapters.cluster.model import NEVER_REACHED, UNREACHABLE_LISTENERS, ReadFailure
 
 _ADVERTISED: Final = re.compile(r"responded, but broker -?\d+'s advertised address (\S+)")
 

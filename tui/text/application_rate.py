@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from typing import Final, NamedTuple
 
-from ktui._adapters.cluster.topic_names import KAFKA_TOPICS
-from ktui._adapters.rates.keys import CLUSTER
-from ktui._adapters.rates.snapshot import RatePoint, RatesSnapshot
-from ktui._lower_bound import derived_from
+from ktui.adapters.cluster.topic_names import KAFKA_TOPICS
+from ktui.adapters.rates.keys import CLUSTER
+from ktui.adapters.rates.snapshot import RatePoint, RatesSnapshot
+from ktui.lower_bound import derived_from
 
 _ROUNDING_TOLERANCE: Final = 0.05
 """The rate below which the difference between two sums is treated as rounding error."""

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from ktui._adapters.common.formats import counted
-from ktui._tui.text.formats import size_with_unit
+from ktui.adapters.common.formats import counted
+from ktui.tui.text.formats import size_with_unit
 
 if TYPE_CHECKING:
-    from ktui._adapters.backups.backup import BackupResult
+    from ktui.adapters.backups.backup import BackupResult
 
 
 def backup_summary(result: BackupResult) -> str:

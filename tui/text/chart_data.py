@@ -9,21 +9,21 @@ from enum import StrEnum
 from math import inf
 from typing import Final
 
-from ktui._adapters.cluster.model import ClusterSnapshot
-from ktui._adapters.rates.keys import CLUSTER, RateKey
-from ktui._adapters.rates.past.model import PastTraffic, TrafficStep
-from ktui._adapters.rates.snapshot import RatePoint, RatesSnapshot
-from ktui._adapters.timeline.event_group import EMPTY_TIMELINE, TimelineSnapshot
-from ktui._frozen import frozen
-from ktui._lower_bound import LowerBound, derived_from
-from ktui._past_rate import of_same_kind
-from ktui._tui.text.chart_marks import timeline_markers
-from ktui._tui.text.formats import rate
-from ktui._tui.text.past_traffic import backfilled_series, split_at_live
-from ktui._tui.text.rates_help import history_limit_warning
-from ktui._tui.text.sanitise import safe
-from ktui._widgets.charts.chart_axes import short_number
-from ktui._widgets.charts.chart_data import ChartData, ChartSeries
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.rates.keys import CLUSTER, RateKey
+from ktui.adapters.rates.past.model import PastTraffic, TrafficStep
+from ktui.adapters.rates.snapshot import RatePoint, RatesSnapshot
+from ktui.adapters.timeline.event_group import EMPTY_TIMELINE, TimelineSnapshot
+from ktui.frozen import frozen
+from ktui.lower_bound import LowerBound, derived_from
+from ktui.past_rate import of_same_kind
+from ktui.tui.text.chart_marks import timeline_markers
+from ktui.tui.text.formats import rate
+from ktui.tui.text.past_traffic import backfilled_series, split_at_live
+from ktui.tui.text.rates_help import history_limit_warning
+from ktui.tui.text.sanitise import safe
+from ktui.widgets.charts.chart_axes import short_number
+from ktui.widgets.charts.chart_data import ChartData, ChartSeries
 
 ChartSubject = str | int | None
 """The subject of a chart: space-separated topics (`orders`) and partitions (`orders:3`), a broker ID, or None

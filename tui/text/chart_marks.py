@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from typing import Final
 
-from ktui._adapters.timeline.event_group import EventGroup, TimelineSnapshot
-from ktui._adapters.timeline.kinds import BROKER_DOWN_KINDS, BROKER_UP_KINDS, EventKind
-from ktui._adapters.timeline.milestones import Milestone, with_milestones
-from ktui._tui.text.events import event_group_title, event_group_tone
-from ktui._widgets.charts.marks import ChartEvent
-from ktui._widgets.text.cells import Tone
+from ktui.adapters.timeline.event_group import EventGroup, TimelineSnapshot
+from ktui.adapters.timeline.kinds import BROKER_DOWN_KINDS, BROKER_UP_KINDS, EventKind
+from ktui.adapters.timeline.milestones import Milestone, with_milestones
+from ktui.tui.text.events import event_group_title, event_group_tone
+from ktui.widgets.charts.marks import ChartEvent
+from ktui.widgets.text.cells import Tone
 
 MAX_MARKED_GROUPS: Final = 100
 """The number of most recent event groups that are considered."""

@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import Final
 
-from ktui._adapters.common.formats import counted, plural
-from ktui._adapters.connectors.model import FAILED, RUNNING
-from ktui._adapters.timeline.entries import TimelineEntry
-from ktui._adapters.timeline.event_group import EventGroup
-from ktui._tui.text.formats import ids
-from ktui._tui.text.sanitise import safe
+from ktui.adapters.common.formats import counted, plural
+from ktui.adapters.connectors.model import FAILED, RUNNING
+from ktui.adapters.timeline.entries import TimelineEntry
+from ktui.adapters.timeline.event_group import EventGroup
+from ktui.tui.text.formats import ids
+from ktui.tui.text.sanitise import safe
 
 NO_CAUSE: Final = "the worker reported no cause"
 _MAX_LISTED_TASKS: Final = 5

@@ -7,9 +7,9 @@ from collections.abc import Callable, Iterable, Iterator
 from dataclasses import replace
 from typing import Final
 
-from ktui._adapters.common.suggestions import split_commands
-from ktui._widgets.text.cells import Line, TextRun
-from ktui._widgets.text.fitting import head, text_width, wrap_line
+from ktui.adapters.common.suggestions import split_commands
+from ktui.widgets.text.cells import Line, TextRun
+from ktui.widgets.text.fitting import head, text_width, wrap_line
 
 _MIN_WIDTH: Final = 20
 _CLOSED_QUOTES: Final = re.compile(r"'[^']*'|\"[^\"]*\"")

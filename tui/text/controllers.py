@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from ktui._adapters.cluster.model import ClusterSnapshot
-from ktui._tui.text.times import TimeFormatter
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.tui.text.times import TimeFormatter
 
 
 def controller_since(snapshot: ClusterSnapshot, times: TimeFormatter, now: float) -> str:

@@ -6,12 +6,12 @@ from collections.abc import Iterator, Sequence
 from itertools import groupby
 from typing import Final
 
-from ktui._adapters.common.formats import counted, plural
-from ktui._adapters.placement.model import BrokerUsage, Concentration
-from ktui._tui.text.formats import UNKNOWN, first_few, size
-from ktui._tui.text.sanitise import safe
-from ktui._widgets.text.cells import Line, TextRun, Tone, line
-from ktui._widgets.text.fitting import cell_width
+from ktui.adapters.common.formats import counted, plural
+from ktui.adapters.placement.model import BrokerUsage, Concentration
+from ktui.tui.text.formats import UNKNOWN, first_few, size
+from ktui.tui.text.sanitise import safe
+from ktui.widgets.text.cells import Line, TextRun, Tone, line
+from ktui.widgets.text.fitting import cell_width
 
 # Each part has a symbol of its own, also after the ASCII fallback, so that the bars need no colour.
 _OTHER: Final = TextRun("▒", Tone.MUTED)

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from typing import Final
 
-from ktui._adapters.dlq.dead_letter import FailureCause
-from ktui._adapters.dlq.names import has_dead_letter_name
-from ktui._tui.text.sanitise import safe
+from ktui.adapters.dlq.dead_letter import FailureCause
+from ktui.adapters.dlq.names import has_dead_letter_name
+from ktui.tui.text.sanitise import safe
 
 NO_CAUSE_IN_HEADERS: Final = "no cause in the headers"
 

@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from typing import Final
 
-from ktui._adapters.cluster.events import SourceName
-from ktui._adapters.common.formats import counted
-from ktui._adapters.timeline.entries import EntryValue, TimelineEntry
-from ktui._adapters.timeline.event_group import EventGroup
-from ktui._adapters.timeline.kinds import (
+from ktui.adapters.cluster.events import SourceName
+from ktui.adapters.common.formats import counted
+from ktui.adapters.timeline.entries import EntryValue, TimelineEntry
+from ktui.adapters.timeline.event_group import EventGroup
+from ktui.adapters.timeline.kinds import (
     BROKER_UP_KINDS,
     CONNECTOR_KINDS,
     ISR_KINDS,
@@ -19,13 +19,13 @@ from ktui._adapters.timeline.kinds import (
     UNCLEAN,
     EventKind,
 )
-from ktui._adapters.timeline.milestones import Milestone
-from ktui._tui.text import connector_events
-from ktui._tui.text.formats import age, ids
-from ktui._tui.text.sanitise import safe
-from ktui._tui.text.setting_rows import format_config_units
-from ktui._tui.text.times import TimeFormatter
-from ktui._widgets.text.cells import Tone
+from ktui.adapters.timeline.milestones import Milestone
+from ktui.tui.text import connector_events
+from ktui.tui.text.formats import age, ids
+from ktui.tui.text.sanitise import safe
+from ktui.tui.text.setting_rows import format_config_units
+from ktui.tui.text.times import TimeFormatter
+from ktui.widgets.text.cells import Tone
 
 OBSERVED: Final = "≈"
 """The prefix for an approximate time, which is only known to lie between two polls."""

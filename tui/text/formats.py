@@ -5,12 +5,12 @@ from __future__ import annotations
 from base64 import urlsafe_b64encode
 from typing import Final
 
-from ktui._adapters.common.formats import counted as counted
-from ktui._adapters.common.formats import first_few as first_few
-from ktui._adapters.common.formats import format_size
-from ktui._adapters.common.formats import ids as ids
-from ktui._adapters.parsing.duration_text import UNITS, format_exact_duration
-from ktui._lower_bound import LowerBound
+from ktui.adapters.common.formats import counted as counted
+from ktui.adapters.common.formats import first_few as first_few
+from ktui.adapters.common.formats import format_size
+from ktui.adapters.common.formats import ids as ids
+from ktui.adapters.parsing.duration_text import UNITS, format_exact_duration
+from ktui.lower_bound import LowerBound
 
 UNKNOWN: Final = "?"
 DENIED: Final = "denied"

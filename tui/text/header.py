@@ -6,21 +6,21 @@ from collections.abc import Sequence
 from dataclasses import field, replace
 from typing import Final
 
-from ktui._adapters.client.connections.config import is_production
-from ktui._adapters.cluster.model import ClusterSnapshot
-from ktui._adapters.cluster.problems.node_states import count_brokers_up
-from ktui._adapters.common.formats import counted
-from ktui._adapters.problems.model import Problem
-from ktui._adapters.rates.snapshot import EMPTY_RATES, RatesSnapshot
-from ktui._frozen import frozen
-from ktui._tui.text.application_rate import split_produce_rate
-from ktui._tui.text.formats import UNKNOWN, age, spaced_rate
-from ktui._tui.text.labels import CONTROLLER_SYMBOL
-from ktui._tui.text.sanitise import safe
-from ktui._tui.text.verdict import CONNECTING, OK_SYMBOL, HealthIndicator
-from ktui._widgets.lines.segments import StatusSegment
-from ktui._widgets.text.cells import Line, TextRun, Tone
-from ktui._widgets.text.fitting import cut, cut_middle, text_width
+from ktui.adapters.client.connections.config import is_production
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.cluster.problems.node_states import count_brokers_up
+from ktui.adapters.common.formats import counted
+from ktui.adapters.problems.model import Problem
+from ktui.adapters.rates.snapshot import EMPTY_RATES, RatesSnapshot
+from ktui.frozen import frozen
+from ktui.tui.text.application_rate import split_produce_rate
+from ktui.tui.text.formats import UNKNOWN, age, spaced_rate
+from ktui.tui.text.labels import CONTROLLER_SYMBOL
+from ktui.tui.text.sanitise import safe
+from ktui.tui.text.verdict import CONNECTING, OK_SYMBOL, HealthIndicator
+from ktui.widgets.lines.segments import StatusSegment
+from ktui.widgets.text.cells import Line, TextRun, Tone
+from ktui.widgets.text.fitting import cut, cut_middle, text_width
 
 BADGES: Final = {
     "red": Tone.BADGE_RED,

@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from ktui._adapters.client.requests.internal_topics import uncreatable_message
-from ktui._adapters.cluster.model import INTERNAL_TOPIC, ClusterSnapshot
-from ktui._adapters.cluster.topic_names import OFFSETS_TOPIC
+from ktui.adapters.client.requests.internal_topics import uncreatable_message
+from ktui.adapters.cluster.model import INTERNAL_TOPIC, ClusterSnapshot
+from ktui.adapters.cluster.topic_names import OFFSETS_TOPIC
 
 
 def no_groups_reason(snapshot: ClusterSnapshot) -> str | None:

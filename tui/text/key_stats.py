@@ -6,15 +6,15 @@ from collections import defaultdict
 from collections.abc import Iterator, Mapping
 from typing import Final, NamedTuple
 
-from ktui._adapters.cluster.model import ReadFailure
-from ktui._adapters.common.decoded_text import DecodedText
-from ktui._adapters.common.formats import counted
-from ktui._adapters.records.key_stats.model import MIN_COVERAGE, KeyShare, KeyStats, Percentiles, SkewCause
-from ktui._tui.text.formats import age, first_few, number, size, size_with_unit
-from ktui._tui.text.labels import EMPTY
-from ktui._tui.text.sanitise import safe
-from ktui._widgets.text.cells import Line, TextRun, Tone
-from ktui._widgets.text.fitting import wrap_line
+from ktui.adapters.cluster.model import ReadFailure
+from ktui.adapters.common.decoded_text import DecodedText
+from ktui.adapters.common.formats import counted
+from ktui.adapters.records.key_stats.model import MIN_COVERAGE, KeyShare, KeyStats, Percentiles, SkewCause
+from ktui.tui.text.formats import age, first_few, number, size, size_with_unit
+from ktui.tui.text.labels import EMPTY
+from ktui.tui.text.sanitise import safe
+from ktui.widgets.text.cells import Line, TextRun, Tone
+from ktui.widgets.text.fitting import wrap_line
 
 _LABEL_WIDTH: Final = 8
 _MAX_KEY_CHARS: Final = 500

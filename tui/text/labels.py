@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from typing import Final
 
-from ktui._adapters.cluster.compatible import KAFKA_COMPATIBLE
-from ktui._adapters.cluster.health import PartitionClass, PartitionHealth
-from ktui._adapters.cluster.model import BrokerState, Mode
-from ktui._adapters.cluster.partition_states import State, summarize_health
-from ktui._tui.text.partition_states import STATE_TEXTS, summary_text
-from ktui._widgets.text.cells import TextRun, Tone
+from ktui.adapters.cluster.compatible import KAFKA_COMPATIBLE
+from ktui.adapters.cluster.health import PartitionClass, PartitionHealth
+from ktui.adapters.cluster.model import BrokerState, Mode
+from ktui.adapters.cluster.partition_states import State, summarize_health
+from ktui.tui.text.partition_states import STATE_TEXTS, summary_text
+from ktui.widgets.text.cells import TextRun, Tone
 
 MODE_LABELS: Final = {
     Mode.KRAFT: "KRaft",

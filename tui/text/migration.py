@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from ktui._adapters.cluster.dual_write import MAX_WRITE_AGE_S
-from ktui._adapters.cluster.model import ClusterSnapshot, Migration
-from ktui._adapters.cluster.problems.node_states import broker_health
-from ktui._adapters.common.formats import counted
-from ktui._tui.text.formats import age, ids, number
-from ktui._widgets.text.cells import Line, TextRun, Tone, line
+from ktui.adapters.cluster.dual_write import MAX_WRITE_AGE_S
+from ktui.adapters.cluster.model import ClusterSnapshot, Migration
+from ktui.adapters.cluster.problems.node_states import broker_health
+from ktui.adapters.common.formats import counted
+from ktui.tui.text.formats import age, ids, number
+from ktui.widgets.text.cells import Line, TextRun, Tone, line
 
 MAX_DUAL_WRITE_AGE_S = MAX_WRITE_AGE_S
 HEADLINE = "Migrating from ZooKeeper to KRaft: metadata is written to both."

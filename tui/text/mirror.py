@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from typing import Final
 
-from ktui._adapters.common.errors import AdapterError
-from ktui._adapters.common.formats import counted, first_few
-from ktui._adapters.mirror.model import Flow, MirroredTopic, Readiness, StandbyGroup
-from ktui._adapters.topic_diff.compare import Difference, DifferenceKind
-from ktui._tui.text.formats import UNKNOWN, age, number
-from ktui._widgets.text.cells import Tone
+from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.common.formats import counted, first_few
+from ktui.adapters.mirror.model import Flow, MirroredTopic, Readiness, StandbyGroup
+from ktui.adapters.topic_diff.compare import Difference, DifferenceKind
+from ktui.tui.text.formats import UNKNOWN, age, number
+from ktui.widgets.text.cells import Tone
 
 TARGET_ONLY: Final = (
     "Only the target was read. Duplicates are estimates, and groups may miss uncopied records."

@@ -5,11 +5,11 @@ from __future__ import annotations
 import heapq
 from collections.abc import Sequence
 
-from ktui._adapters.common.formats import counted
-from ktui._adapters.placement.model import Move
-from ktui._tui.text.formats import size
-from ktui._tui.text.sanitise import safe
-from ktui._widgets.text.cells import Line, TextRun, Tone, line
+from ktui.adapters.common.formats import counted
+from ktui.adapters.placement.model import Move
+from ktui.tui.text.formats import size
+from ktui.tui.text.sanitise import safe
+from ktui.widgets.text.cells import Line, TextRun, Tone, line
 
 
 def move_lines(moves: Sequence[Move], most: int) -> tuple[Line, ...]:

@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Callable
 from functools import lru_cache
 
-from ktui._adapters.cluster.topics import TopicMap
-from ktui._tui.text.sanitise import safe
-from ktui._widgets.text.fitting import cut_middle, text_width
-from ktui._widgets.text.labels import KNOWN_NAMES, Labels
-from ktui._widgets.text.name_index import NameIndex
+from ktui.adapters.cluster.topics import TopicMap
+from ktui.tui.text.sanitise import safe
+from ktui.widgets.text.fitting import cut_middle, text_width
+from ktui.widgets.text.labels import KNOWN_NAMES, Labels
+from ktui.widgets.text.name_index import NameIndex
 
 Clip = Callable[[str, int], str]
 

@@ -4,15 +4,15 @@ from __future__ import annotations
 
 from typing import Final
 
-from ktui._adapters.cluster.model import Broker, BrokerState
-from ktui._adapters.cluster.partition_states import State, stalled_state, summarize_topic
-from ktui._adapters.cluster.problems.node_states import NodeCondition, NodeHealth
-from ktui._adapters.cluster.problems.stalls import Stalls
-from ktui._adapters.cluster.topics import Topic
-from ktui._tui.text.formats import UNKNOWN, age
-from ktui._tui.text.labels import BROKER_STATE_LABELS, CONTROLLER_SYMBOL
-from ktui._tui.text.partition_states import STATE_TEXTS, summary_text
-from ktui._widgets.text.cells import TextRun, Tone
+from ktui.adapters.cluster.model import Broker, BrokerState
+from ktui.adapters.cluster.partition_states import State, stalled_state, summarize_topic
+from ktui.adapters.cluster.problems.node_states import NodeCondition, NodeHealth
+from ktui.adapters.cluster.problems.stalls import Stalls
+from ktui.adapters.cluster.topics import Topic
+from ktui.tui.text.formats import UNKNOWN, age
+from ktui.tui.text.labels import BROKER_STATE_LABELS, CONTROLLER_SYMBOL
+from ktui.tui.text.partition_states import STATE_TEXTS, summary_text
+from ktui.widgets.text.cells import TextRun, Tone
 
 _SYMBOLS: Final = {
     NodeCondition.UP: TextRun("●", Tone.GOOD),

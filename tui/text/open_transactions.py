@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-from ktui._tui.text.formats import first_few, number
+from ktui.tui.text.formats import first_few, number
 
 
 def describe_open_offsets(

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from typing import Final
 
-from ktui._adapters.cluster.partition_states import State, TopicSummary, partition_state, summarize_topic
-from ktui._adapters.cluster.partitions import Partition
-from ktui._adapters.cluster.problems.stalls import Stalls
-from ktui._adapters.cluster.topics import Topic
-from ktui._widgets.text.cells import TextRun, Tone
+from ktui.adapters.cluster.partition_states import State, TopicSummary, partition_state, summarize_topic
+from ktui.adapters.cluster.partitions import Partition
+from ktui.adapters.cluster.problems.stalls import Stalls
+from ktui.adapters.cluster.topics import Topic
+from ktui.widgets.text.cells import TextRun, Tone
 
 STATE_TEXTS: Final = {
     State.DELETING: TextRun("being deleted", Tone.WARN),

@@ -6,13 +6,13 @@ from collections.abc import Sequence
 from math import ceil, inf
 from typing import Final
 
-from ktui._adapters.rates.frames import TIERS
-from ktui._adapters.rates.keys import RateKey
-from ktui._adapters.rates.past.model import Doubt, TrafficSeries, TrafficStep
-from ktui._adapters.rates.snapshot import RatePoint, RatesSnapshot
-from ktui._lower_bound import LowerBound
-from ktui._tui.text.formats import first_few
-from ktui._widgets.charts.sparklines import Values
+from ktui.adapters.rates.frames import TIERS
+from ktui.adapters.rates.keys import RateKey
+from ktui.adapters.rates.past.model import Doubt, TrafficSeries, TrafficStep
+from ktui.adapters.rates.snapshot import RatePoint, RatesSnapshot
+from ktui.lower_bound import LowerBound
+from ktui.tui.text.formats import first_few
+from ktui.widgets.charts.sparklines import Values
 
 _NOTES: Final = {
     Doubt.DELETED: "Retention or a deletion removed older records, so their period is unknown.",

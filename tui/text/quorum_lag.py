@@ -2,17 +2,17 @@
 
 from __future__ import annotations
 
-from ktui._adapters.cluster.model import Quorum, QuorumReplica
-from ktui._adapters.cluster.problems.quorum_lag import (
+from ktui.adapters.cluster.model import Quorum, QuorumReplica
+from ktui.adapters.cluster.problems.quorum_lag import (
     MAX_VOTER_LAG_RECORDS,
     MAX_VOTER_LAG_S,
     has_current_log,
     is_caught_up,
     lagging_voters,
 )
-from ktui._adapters.common.formats import counted
-from ktui._tui.text.formats import age
-from ktui._widgets.text.cells import TextRun, Tone
+from ktui.adapters.common.formats import counted
+from ktui.tui.text.formats import age
+from ktui.widgets.text.cells import TextRun, Tone
 
 __all__ = [
     "MAX_VOTER_LAG_RECORDS",

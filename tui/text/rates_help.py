@@ -5,13 +5,13 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Final
 
-from ktui._adapters.common.formats import counted, format_throughput
-from ktui._adapters.rates.partition_history import MAX_HISTORY_PARTITIONS
-from ktui._adapters.rates.snapshot import RatesSnapshot
-from ktui._tui.text.formats import number, rate
-from ktui._tui.text.sanitise import safe
-from ktui._widgets.text.cells import Line, TextRun, Tone, line
-from ktui._widgets.text.fitting import wrap_line
+from ktui.adapters.common.formats import counted, format_throughput
+from ktui.adapters.rates.partition_history import MAX_HISTORY_PARTITIONS
+from ktui.adapters.rates.snapshot import RatesSnapshot
+from ktui.tui.text.formats import number, rate
+from ktui.tui.text.sanitise import safe
+from ktui.widgets.text.cells import Line, TextRun, Tone, line
+from ktui.widgets.text.fitting import wrap_line
 
 THROUGHPUT_HELP: Final = (
     "Messages per second (msg/s) is the rate at which end offsets grow, so it counts records that all "

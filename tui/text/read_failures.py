@@ -6,12 +6,12 @@ import re
 from collections.abc import Iterable, Sequence
 from typing import Final
 
-from ktui._adapters.cluster.model import CLUSTER_MISMATCH, NO_ZOOKEEPER, ClusterSnapshot, ReadFailure
-from ktui._adapters.common.errors import FailureKind
-from ktui._tui.text.formats import NO_RIGHT, UNKNOWN, age, first_few
-from ktui._tui.text.sanitise import safe
-from ktui._tui.text.unsupported import unsupported_names, unsupported_note
-from ktui._widgets.text.cells import Line, TextRun, Tone
+from ktui.adapters.cluster.model import CLUSTER_MISMATCH, NO_ZOOKEEPER, ClusterSnapshot, ReadFailure
+from ktui.adapters.common.errors import FailureKind
+from ktui.tui.text.formats import NO_RIGHT, UNKNOWN, age, first_few
+from ktui.tui.text.sanitise import safe
+from ktui.tui.text.unsupported import unsupported_names, unsupported_note
+from ktui.widgets.text.cells import Line, TextRun, Tone
 
 DEFAULT_FAILURE_LINES: Final = 2
 MAX_FAILURE_LINES: Final = 12

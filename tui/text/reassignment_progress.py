@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from ktui._tui.text.formats import UNKNOWN
+from ktui.tui.text.formats import UNKNOWN
 
 
 def progress_text(share: float | None) -> str:

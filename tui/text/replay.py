@@ -7,11 +7,11 @@ from contextlib import suppress
 from datetime import timedelta
 from typing import Final
 
-from ktui._adapters.parsing.durations import collapse_whitespace, parse_duration_ms
-from ktui._adapters.parsing.timestamps import TIME_FORMAT_HINT, InvalidTimeError, parse_timestamp_ms
-from ktui._adapters.recordings.playback_status import PlaybackStatus
-from ktui._tui.text.times import TimeFormatter
-from ktui._widgets.text.cells import Line, TextRun, Tone
+from ktui.adapters.parsing.durations import collapse_whitespace, parse_duration_ms
+from ktui.adapters.parsing.timestamps import TIME_FORMAT_HINT, InvalidTimeError, parse_timestamp_ms
+from ktui.adapters.recordings.playback_status import PlaybackStatus
+from ktui.tui.text.times import TimeFormatter
+from ktui.widgets.text.cells import Line, TextRun, Tone
 
 _TOLERANCE_S: Final = 1.0
 SEEK_EXAMPLES: Final = "14:02, 14:02:11, -5m, +30s, 50%, start, end or 2026-11-24T14:02:11"

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from ktui._tui.text.formats import age
+from ktui.tui.text.formats import age
 
 
 def probably_rejects_writes(partitions: int, age_s: float) -> str:

@@ -5,13 +5,13 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable
 from typing import TYPE_CHECKING, Final
 
-from ktui._tui.text.formats import UNKNOWN, duration_ms, size_with_unit
-from ktui._tui.text.sanitise import safe
-from ktui._widgets.tables.rows import Row
-from ktui._widgets.text.cells import ColumnSpec, Line, TextRun, Tone
+from ktui.tui.text.formats import UNKNOWN, duration_ms, size_with_unit
+from ktui.tui.text.sanitise import safe
+from ktui.widgets.tables.rows import Row
+from ktui.widgets.text.cells import ColumnSpec, Line, TextRun, Tone
 
 if TYPE_CHECKING:
-    from ktui._adapters.client.requests.config_values import ConfigValue
+    from ktui.adapters.client.requests.config_values import ConfigValue
 
 COLUMNS: Final = (
     ColumnSpec("name", "NAME", 40, min_width=24),

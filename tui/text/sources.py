@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from typing import Final
 
-from ktui._adapters.cluster.events import SourceName
-from ktui._adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.cluster.events import SourceName
+from ktui.adapters.cluster.model import ClusterSnapshot
 
 METADATA_LOG: Final = "metadata log"
 """The `what` field of a read failure about the metadata log."""

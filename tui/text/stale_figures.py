@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from ktui._widgets.text.cells import TextRun, Tone
+from ktui.widgets.text.cells import TextRun, Tone
 
 
 def marked_if_stale(figure: TextRun, is_stale: bool) -> TextRun:

@@ -5,17 +5,17 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping, Sequence
 from typing import Final
 
-from ktui._adapters.common.formats import counted
-from ktui._adapters.safe_to_stop.model import (
+from ktui.adapters.common.formats import counted
+from ktui.adapters.safe_to_stop.model import (
     MissingEvidence,
     Precondition,
     ReasonKind,
     StopVerdict,
     UnsafeReason,
 )
-from ktui._tui.text.formats import age
-from ktui._tui.text.sanitise import safe
-from ktui._tui.text.voter_steps import add_voter_step, replace_voter_steps
+from ktui.tui.text.formats import age
+from ktui.tui.text.sanitise import safe
+from ktui.tui.text.voter_steps import add_voter_step, replace_voter_steps
 
 
 def describe_stop_reason(reason: UnsafeReason, *, is_warning: bool = False) -> str:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from ktui._adapters.safe_to_stop.model import ReasonKind, StopVerdict
+from ktui.adapters.safe_to_stop.model import ReasonKind, StopVerdict
 
 
 def outage_label(verdict: StopVerdict) -> str | None:

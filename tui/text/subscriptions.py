@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from ktui._adapters.groups.model import Member
+from ktui.adapters.groups.model import Member
 
 
 def subscription_terms(member: Member) -> tuple[str, ...]:

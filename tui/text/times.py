@@ -6,7 +6,7 @@ from dataclasses import replace
 from datetime import UTC, datetime, tzinfo
 from typing import Final
 
-from ktui._frozen import frozen
+from ktui.frozen import frozen
 
 MAX_TIMESTAMP_S: Final = 250_000_000_000
 """A timestamp close to the latest date that Python supports. Records exceed it if their producer writes

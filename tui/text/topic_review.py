@@ -6,12 +6,12 @@ from collections.abc import Iterator
 from datetime import UTC
 from typing import Final, NamedTuple
 
-from ktui._adapters.cluster.topic_names import is_internal_name
-from ktui._adapters.common.formats import counted, name_brokers
-from ktui._adapters.common.shell_words import Positional
-from ktui._adapters.parsing.timestamps import format_timestamp_ms
-from ktui._adapters.review.log_config import TIMESTAMP_LIMIT, LogConfig
-from ktui._adapters.review.model import (
+from ktui.adapters.cluster.topic_names import is_internal_name
+from ktui.adapters.common.formats import counted, name_brokers
+from ktui.adapters.common.shell_words import Positional
+from ktui.adapters.parsing.timestamps import format_timestamp_ms
+from ktui.adapters.review.log_config import TIMESTAMP_LIMIT, LogConfig
+from ktui.adapters.review.model import (
     HOUR_MS,
     MINUTE_MS,
     ExpiredRecords,
@@ -29,11 +29,11 @@ from ktui._adapters.review.model import (
     Usage,
     reclaimable_bytes,
 )
-from ktui._adapters.topic_users.wording import gap_text, user_label
-from ktui._adapters.transactions.model import PartitionTransaction
-from ktui._adapters.transactions.verdict import TransactionStatus
-from ktui._tui.text.formats import age, duration_ms, first_few, ids, size_with_unit
-from ktui._tui.text.transactions import verdict_reason
+from ktui.adapters.topic_users.wording import gap_text, user_label
+from ktui.adapters.transactions.model import PartitionTransaction
+from ktui.adapters.transactions.verdict import TransactionStatus
+from ktui.tui.text.formats import age, duration_ms, first_few, ids, size_with_unit
+from ktui.tui.text.transactions import verdict_reason
 
 NO_CONSUMER_CAVEAT: Final = (
     "Consumers that commit no offsets are not visible, such as Spark, and offsets expire after "

@@ -5,13 +5,13 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Final
 
-from ktui._adapters.cluster.topics import TopicMap
-from ktui._adapters.rates.change_rule import TrafficChange
-from ktui._adapters.rates.changes import Changes, is_recent
-from ktui._adapters.rates.snapshot import RatesSnapshot
-from ktui._tui.text.formats import age, rate
-from ktui._tui.text.times import TimeFormatter
-from ktui._widgets.text.cells import TextRun, Tone
+from ktui.adapters.cluster.topics import TopicMap
+from ktui.adapters.rates.change_rule import TrafficChange
+from ktui.adapters.rates.changes import Changes, is_recent
+from ktui.adapters.rates.snapshot import RatesSnapshot
+from ktui.tui.text.formats import age, rate
+from ktui.tui.text.times import TimeFormatter
+from ktui.widgets.text.cells import TextRun, Tone
 
 MARK_WIDTH: Final = len(" stopped 14m ago, was 1.2k")
 SHORT_MARK_WIDTH: Final = len(" stopped ≥14m")

@@ -5,14 +5,14 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, Final
 
-from ktui._adapters.common.formats import and_more
-from ktui._adapters.common.shell_words import Positional
-from ktui._adapters.common.suggestions import suggest
-from ktui._adapters.transactions.verdict import TransactionStatus
-from ktui._tui.text.sanitise import safe
+from ktui.adapters.common.formats import and_more
+from ktui.adapters.common.shell_words import Positional
+from ktui.adapters.common.suggestions import suggest
+from ktui.adapters.transactions.verdict import TransactionStatus
+from ktui.tui.text.sanitise import safe
 
 if TYPE_CHECKING:
-    from ktui._adapters.transactions.model import PartitionTransaction
+    from ktui.adapters.transactions.model import PartitionTransaction
 
 _MAX_NAMED_GROUPS: Final = 3
 

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import Final
 
-from ktui._adapters.cluster.model import ClusterSnapshot, ReadFailure
-from ktui._tui.text.sanitise import safe
+from ktui.adapters.cluster.model import ClusterSnapshot, ReadFailure
+from ktui.tui.text.sanitise import safe
 
 CONTROLLER_UNSUPPORTED: Final = "not reported by this server"
 GROUPS_UNSUPPORTED: Final = "This server does not support listing consumer groups."

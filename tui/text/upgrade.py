@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-from ktui._adapters.client.requests.api_versions import METADATA_VERSION
-from ktui._adapters.common.formats import counted
-from ktui._adapters.upgrades.facts import UpgradeFacts
-from ktui._adapters.upgrades.findings import Finding, FindingSeverity, UpgradeReport
-from ktui._adapters.upgrades.levels import NEWEST, is_reversible, level_text
-from ktui._adapters.upgrades.route import final_updates, has_migration_started, instruction
+from ktui.adapters.client.requests.api_versions import METADATA_VERSION
+from ktui.adapters.common.formats import counted
+from ktui.adapters.upgrades.facts import UpgradeFacts
+from ktui.adapters.upgrades.findings import Finding, FindingSeverity, UpgradeReport
+from ktui.adapters.upgrades.levels import NEWEST, is_reversible, level_text
+from ktui.adapters.upgrades.route import final_updates, has_migration_started, instruction
 
 
 def describe_cluster_state(facts: UpgradeFacts) -> str:

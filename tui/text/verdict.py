@@ -6,9 +6,9 @@ from collections.abc import Callable
 from dataclasses import field
 from typing import Final
 
-from ktui._adapters.cluster.model import ClusterSnapshot
-from ktui._frozen import frozen
-from ktui._widgets.text.cells import TextRun, Tone
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.frozen import frozen
+from ktui.widgets.text.cells import TextRun, Tone
 
 OK_SYMBOL = "●"
 ALARM_SYMBOL = "▲"

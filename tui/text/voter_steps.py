@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from ktui._adapters.common.suggestions import suggest
+from ktui.adapters.common.suggestions import suggest
 
 
 def add_voter_step(controller: int | None) -> str:

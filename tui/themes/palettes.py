@@ -13,15 +13,15 @@ from typing import Final
 
 from textual.theme import BUILTIN_THEMES, Theme
 
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.common.text_files import read_text
-from ktui._frozen import frozen
-from ktui._tui.console.settings import ConsoleAppearance
-from ktui._tui.profiles.config import Config
-from ktui._tui.profiles.toml_lines import find_setting_line
-from ktui._tui.themes.saved_theme import read_saved_theme
-from ktui._tui.tty.charset import detect_charset
-from ktui._tui.tty.terminal import TERMINAL_THEME, has_few_colours, has_no_colour, is_light
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.common.text_files import read_text
+from ktui.frozen import frozen
+from ktui.tui.console.settings import ConsoleAppearance
+from ktui.tui.profiles.config import Config
+from ktui.tui.profiles.toml_lines import find_setting_line
+from ktui.tui.themes.saved_theme import read_saved_theme
+from ktui.tui.tty.charset import detect_charset
+from ktui.tui.tty.terminal import TERMINAL_THEME, has_few_colours, has_no_colour, is_light
 
 DARK: Final = "ktui-dark"
 LIGHT: Final = "ktui-light"

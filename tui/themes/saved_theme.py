@@ -7,11 +7,11 @@ from pathlib import Path
 
 import platformdirs
 
-from ktui._adapters.common.atomic_file import write_atomically
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.common.text_files import read_text
+from ktui.adapters.common.atomic_file import write_atomically
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.common.text_files import read_text
 
-log = logging.getLogger("ktui.tui.themes.saved_theme")
+log = logging.getLogger(__name__)
 
 
 def _path() -> Path:

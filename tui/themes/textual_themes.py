@@ -9,7 +9,7 @@ from typing import Final
 from textual.color import Color
 from textual.theme import BUILTIN_THEMES, Theme
 
-from ktui._tui.themes.palettes import Palette, build_theme
+from ktui.tui.themes.palettes import Palette, build_theme
 
 KNOWN_THEMES: Final = tuple(name for name, theme in BUILTIN_THEMES.items() if not theme.ansi)
 MIN_CONTRAST: Final = 4.5

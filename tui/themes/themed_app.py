@@ -9,14 +9,14 @@ from textual.filter import LineFilter
 from textual.scrollbar import ScrollBar, ScrollBarRender
 from textual.theme import BUILTIN_THEMES
 
-from ktui._adapters.common.ui_priority import ScreenPriority
-from ktui._tui.console.settings import ConsoleAppearance
-from ktui._tui.text import sanitise
-from ktui._tui.themes.palettes import OWN_THEMES
-from ktui._tui.tty.base_app import BaseApp
-from ktui._tui.tty.charset import Charset
-from ktui._widgets.text.ascii_fallback import AsciiFilter, AsciiScrollBar
-from ktui._widgets.text.ascii_symbols import REPLACED_SYMBOLS
+from ktui.adapters.common.ui_priority import ScreenPriority
+from ktui.tui.console.settings import ConsoleAppearance
+from ktui.tui.text import sanitise
+from ktui.tui.themes.palettes import OWN_THEMES
+from ktui.tui.tty.base_app import BaseApp
+from ktui.tui.tty.charset import Charset
+from ktui.widgets.text.ascii_fallback import AsciiFilter, AsciiScrollBar
+from ktui.widgets.text.ascii_symbols import REPLACED_SYMBOLS
 
 Result = TypeVar("Result")
 
@@ -41,7 +41,7 @@ class ThemedApp(BaseApp[Result]):
     def apply_theme(self, theme: str) -> None:
         """Activate one of ktui's themes, or a built-in Textual theme after adapting it."""
         if theme not in OWN_THEMES and theme in BUILTIN_THEMES and not BUILTIN_THEMES[theme].ansi:
-            from ktui._tui.themes.textual_themes import adapt_textual_theme
+            from ktui.tui.themes.textual_themes import adapt_textual_theme
 
             self.register_theme(adapt_textual_theme(theme))
         self.theme = theme

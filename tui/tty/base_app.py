@@ -13,19 +13,19 @@ from textual.app import App
 from textual.driver import Driver
 from textual.widgets import OptionList
 
-from ktui._adapters.common.ui_priority import ScreenPriority
-from ktui._tui.tty.keypad import as_main_key
-from ktui._tui.tty.size import ignore_size_variables
-from ktui._tui.tty.tmux import copy_through_tmux
-from ktui._widgets.output.ordered_keys import InputEvent, OrderedKeysApp
-from ktui._widgets.output.pointer import AimedEvent
+from ktui.adapters.common.ui_priority import ScreenPriority
+from ktui.tui.tty.keypad import as_main_key
+from ktui.tui.tty.size import ignore_size_variables
+from ktui.tui.tty.tmux import copy_through_tmux
+from ktui.widgets.output.ordered_keys import InputEvent, OrderedKeysApp
+from ktui.widgets.output.pointer import AimedEvent
 
 if TYPE_CHECKING:
-    from ktui._widgets.output.flow_control import FlowControlledApp
+    from ktui.widgets.output.flow_control import FlowControlledApp
 else:
     # Textual's private modules may move in a newer version. Its default drawing and input handling apply then.
     try:
-        from ktui._widgets.output.flow_control import FlowControlledApp
+        from ktui.widgets.output.flow_control import FlowControlledApp
     except ImportError:
         FlowControlledApp = App
 
@@ -81,7 +81,7 @@ class BaseApp(OrderedKeysApp[Result], FlowControlledApp[Result]):
         if driver_class.__name__ != "LinuxDriver":  # For example, the web driver.
             return driver_class
         try:
-            from ktui._tui.tty.driver import BlockingInputDriver
+            from ktui.tui.tty.driver import BlockingInputDriver
         except ImportError:
             return driver_class
         return BlockingInputDriver

@@ -22,9 +22,9 @@ from textual.drivers.linux_driver import LinuxDriver
 from textual.events import Paste
 from textual.message import Message
 
-from ktui._tui.tty import terminal
-from ktui._tui.tty.size import terminal_size
-from ktui._widgets.forms.pastes import PASTE_END, PasteSplitter
+from ktui.tui.tty import terminal
+from ktui.tui.tty.size import terminal_size
+from ktui.widgets.forms.pastes import PASTE_END, PasteSplitter
 
 FINAL_READ_TIMEOUT_S: Final = 0.1
 """The time to wait for the terminal's last input at shutdown."""

@@ -13,10 +13,10 @@ from collections.abc import Iterator
 from types import FrameType
 from typing import Final
 
-from ktui._tui.text.sanitise import safe
-from ktui._tui.tty import terminal
-from ktui._tui.tty.charset import Charset
-from ktui._tui.tty.size import terminal_size
+from ktui.tui.text.sanitise import safe
+from ktui.tui.tty import terminal
+from ktui.tui.tty.charset import Charset
+from ktui.tui.tty.size import terminal_size
 
 _draw_lock: Final = threading.Lock()
 _is_visible: Final = threading.Event()

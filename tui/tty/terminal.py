@@ -12,10 +12,10 @@ import threading
 from collections.abc import Mapping, MutableMapping
 from typing import Any, Final, NoReturn, Protocol
 
-from ktui._adapters.common.exit_hooks import run_exit_hooks
-from ktui._adapters.common.gc_tuning import collect_with_short_pauses
-from ktui._adapters.common.partial_files import remove_partial_files
-from ktui._adapters.common.running_work import interrupt_running_work, take_interruptions
+from ktui.adapters.common.exit_hooks import run_exit_hooks
+from ktui.adapters.common.gc_tuning import collect_with_short_pauses
+from ktui.adapters.common.partial_files import remove_partial_files
+from ktui.adapters.common.running_work import interrupt_running_work, take_interruptions
 
 HANGUP_CODE: Final = 129
 INTERRUPTED_CODE: Final = 130
@@ -225,7 +225,7 @@ def _report_interruptions() -> bool:
     """Print the work that was cut short, and return whether there was any."""
     if not (interruptions := take_interruptions()):
         return False
-    from ktui._tui.text.sanitise import safe
+    from ktui.tui.text.sanitise import safe
 
     for title, progress, message in interruptions:
         write_line(f"ktui: {safe(f'{title}. {progress}'.strip())}\nktui: {safe(message)}")

@@ -8,8 +8,8 @@ import threading
 from collections.abc import Callable
 from typing import Any
 
-from ktui._tui.tty import terminal
-from ktui._tui.tty.installation import REPLACED_MESSAGE, was_replaced
+from ktui.tui.tty import terminal
+from ktui.tui.tty.installation import REPLACED_MESSAGE, was_replaced
 
 log = logging.getLogger("ktui")
 

@@ -5,17 +5,17 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping
 from typing import Final, NamedTuple
 
-from ktui._adapters.cluster.partition_states import State, lasting_stalls, summarize_topic
-from ktui._adapters.common.steps import Steps, sorted_in_steps, step_chunks
-from ktui._adapters.groups.model import GroupPartition
-from ktui._adapters.live.state_publisher import ClusterState
-from ktui._tui.actions.page_stack import Location, ScreenName
-from ktui._tui.lists.relations import topics_on_broker
-from ktui._tui.subject import Kind, Ref, Subject
-from ktui._tui.text.formats import number
-from ktui._tui.text.partition_states import summary_text
-from ktui._tui.views.object_keys import destination
-from ktui._widgets.text.cells import TextRun
+from ktui.adapters.cluster.partition_states import State, lasting_stalls, summarize_topic
+from ktui.adapters.common.steps import Steps, sorted_in_steps, step_chunks
+from ktui.adapters.groups.model import GroupPartition
+from ktui.adapters.live.state_publisher import ClusterState
+from ktui.tui.actions.page_stack import Location, ScreenName
+from ktui.tui.lists.relations import topics_on_broker
+from ktui.tui.subject import Kind, Ref, Subject
+from ktui.tui.text.formats import number
+from ktui.tui.text.partition_states import summary_text
+from ktui.tui.views.object_keys import destination
+from ktui.widgets.text.cells import TextRun
 
 PICKABLE: Final = frozenset({"tail-here", "history", "describe"})
 _RANKS: Final = {state: rank for rank, state in enumerate(State)}

@@ -8,16 +8,16 @@ from typing import ClassVar, Final
 from textual import on
 from textual.widget import Widget
 
-from ktui._adapters.common.steps import Steps
-from ktui._tui.console.state import ConsoleState
-from ktui._tui.lists.rebuild import IncrementalRebuilder
-from ktui._tui.views.table_view import TableView
-from ktui._widgets.lines.lines_panel import LinesPanel
-from ktui._widgets.tables.big_table import HEADER_HEIGHT, BigTable
-from ktui._widgets.tables.rows import RowModel
-from ktui._widgets.text.cells import Line, TextRun, Tone
-from ktui._widgets.text.fitting import cell_width
-from ktui._widgets.text.names_in_text import shorten_names
+from ktui.adapters.common.steps import Steps
+from ktui.tui.console.state import ConsoleState
+from ktui.tui.lists.rebuild import IncrementalRebuilder
+from ktui.tui.views.table_view import TableView
+from ktui.widgets.lines.lines_panel import LinesPanel
+from ktui.widgets.tables.big_table import HEADER_HEIGHT, BigTable
+from ktui.widgets.tables.rows import RowModel
+from ktui.widgets.text.cells import Line, TextRun, Tone
+from ktui.widgets.text.fitting import cell_width
+from ktui.widgets.text.names_in_text import shorten_names
 
 MAX_TABLE_SHARE: Final = 0.6
 """The largest share of the height that the table can use while the detail panel is shown.

@@ -8,7 +8,7 @@ from typing import Final
 from textual.timer import Timer
 from textual.widget import Widget
 
-from ktui._widgets.output.ordered_keys import SETTLE_DELAY_S, OrderedKeysApp
+from ktui.widgets.output.ordered_keys import SETTLE_DELAY_S, OrderedKeysApp
 
 MIN_DRAW_INTERVAL_S: Final = 0.1
 FAST_SCROLL_INTERVAL_S: Final = 0.25

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Collection, Mapping, Sequence
 from typing import Final
 
-from ktui._tui.actions.commands import BY_NAME, key_text
-from ktui._widgets.text.fitting import text_width
+from ktui.tui.actions.commands import BY_NAME, key_text
+from ktui.widgets.text.fitting import text_width
 
 KeyEntry = tuple[str, str]
 """A key and the label shown next to it."""

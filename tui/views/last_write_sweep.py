@@ -8,13 +8,13 @@ from typing import TYPE_CHECKING, Final
 
 from textual.widget import Widget
 
-from ktui._adapters.cluster.topics import Topic, TopicMap
-from ktui._adapters.common.errors import NotSupportedError
-from ktui._tui.console.state import ConsoleState
-from ktui._tui.views.periodic_reader import PeriodicReader
+from ktui.adapters.cluster.topics import Topic, TopicMap
+from ktui.adapters.common.errors import NotSupportedError
+from ktui.tui.console.state import ConsoleState
+from ktui.tui.views.periodic_reader import PeriodicReader
 
 if TYPE_CHECKING:
-    from ktui._adapters.live.connect import LiveCluster
+    from ktui.adapters.live.connect import LiveCluster
 
 BUDGET_SHARE: Final = 0.15
 """The fraction of the profile's traffic budget to use. The sampling of idle topics gives up the same amount."""
@@ -69,7 +69,7 @@ class LastWriteSweep:
 
     async def _fetch_next(self, cluster: LiveCluster) -> LastWriteTimes:
         """Fetch the last writes of as many due topics as one period's budget allows. Runs on the feed's thread."""
-        from ktui._adapters.polling.last_writes import fetch_last_writes
+        from ktui.adapters.polling.last_writes import fetch_last_writes
 
         now, bytes_per_s = self._state.monotonic(), cluster.target.rates_bytes_per_s * BUDGET_SHARE
         batch, cost_bytes = _take_within(self._due_topics(now), bytes_per_s * PERIOD_S)
@@ -95,8 +95,8 @@ def _take_within(topics: Iterable[Topic], budget_bytes: float) -> tuple[list[Top
 
     At least one topic is returned if there is any, even if it exceeds the budget.
     """
-    from ktui._adapters.polling.last_writes import MAX_BATCH_PARTITIONS
-    from ktui._adapters.rates.sampling.idle_topics import sample_cost_bytes
+    from ktui.adapters.polling.last_writes import MAX_BATCH_PARTITIONS
+    from ktui.adapters.rates.sampling.idle_topics import sample_cost_bytes
 
     taken, total_bytes, partitions = list[Topic](), 0, 0
     for topic in topics:

@@ -6,11 +6,11 @@ from collections.abc import Mapping
 from dataclasses import field
 from typing import Final
 
-from ktui._frozen import frozen
-from ktui._tui.cells.values import time_cell
-from ktui._tui.text.formats import UNKNOWN
-from ktui._tui.text.times import TimeFormatter
-from ktui._widgets.text.cells import TextRun, Tone
+from ktui.frozen import frozen
+from ktui.tui.cells.values import time_cell
+from ktui.tui.text.formats import UNKNOWN
+from ktui.tui.text.times import TimeFormatter
+from ktui.widgets.text.cells import TextRun, Tone
 
 NOW: Final = "now"
 _WITHIN_WINDOW: Final = "<1m ago"

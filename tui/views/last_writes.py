@@ -8,15 +8,15 @@ from typing import TYPE_CHECKING, Final
 
 from textual.widget import Widget
 
-from ktui._adapters.cluster.topics import TopicMap
-from ktui._adapters.common.errors import NotSupportedError
-from ktui._tui.console.state import ConsoleState
-from ktui._tui.views.last_write_sweep import RESPONSE_TIMEOUT_S, LastWriteSweep
-from ktui._tui.views.last_write_times import LastWrites
-from ktui._tui.views.periodic_reader import PeriodicReader
+from ktui.adapters.cluster.topics import TopicMap
+from ktui.adapters.common.errors import NotSupportedError
+from ktui.tui.console.state import ConsoleState
+from ktui.tui.views.last_write_sweep import RESPONSE_TIMEOUT_S, LastWriteSweep
+from ktui.tui.views.last_write_times import LastWrites
+from ktui.tui.views.periodic_reader import PeriodicReader
 
 if TYPE_CHECKING:
-    from ktui._adapters.live.connect import LiveCluster
+    from ktui.adapters.live.connect import LiveCluster
 
 PERIOD_S: Final = 60.0
 MIN_INTERVAL_S: Final = 10.0
@@ -113,7 +113,7 @@ class LastWriteReader:
 
     async def _fetch_pending(self, cluster: LiveCluster) -> Mapping[str, int | None]:
         """Fetch the last write times of the pending topics, or of all idle topics if none is pending."""
-        from ktui._adapters.polling.last_writes import fetch_last_writes
+        from ktui.adapters.polling.last_writes import fetch_last_writes
 
         known = self._state.newest.topics
         names, self._pending = self._pending or self._idle, frozenset()

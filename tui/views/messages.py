@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from textual.message import Message
 
-from ktui._tui.actions.page_stack import Location
+from ktui.tui.actions.page_stack import Location
 
 
 class Navigate(Message):

@@ -10,16 +10,16 @@ from collections.abc import Mapping
 from dataclasses import replace
 from typing import Final
 
-from ktui._tui.actions.commands import BY_NAME
-from ktui._tui.actions.page_stack import Location, ScreenName
-from ktui._tui.actions.resource_types import resolve_command
-from ktui._tui.actions.selection import Resource, Selection
-from ktui._tui.console.state import ConsoleState
-from ktui._tui.resources.brokers import SelectedBroker
-from ktui._tui.resources.groups import SelectedGroup
-from ktui._tui.resources.page_tabs import tab_commands
-from ktui._tui.resources.partitions import offline_commands
-from ktui._tui.subject import CLUSTER, Kind, Ref, Subject
+from ktui.tui.actions.commands import BY_NAME
+from ktui.tui.actions.page_stack import Location, ScreenName
+from ktui.tui.actions.resource_types import resolve_command
+from ktui.tui.actions.selection import Resource, Selection
+from ktui.tui.console.state import ConsoleState
+from ktui.tui.resources.brokers import SelectedBroker
+from ktui.tui.resources.groups import SelectedGroup
+from ktui.tui.resources.page_tabs import tab_commands
+from ktui.tui.resources.partitions import offline_commands
+from ktui.tui.subject import CLUSTER, Kind, Ref, Subject
 
 KEYS: Final[Mapping[Kind, Mapping[str, str]]] = {
     Kind.TOPIC: {
@@ -192,8 +192,8 @@ def why_unavailable(command: str, state: ConsoleState, topic: str | None) -> str
 
 def _lacks_replica_to_elect(state: ConsoleState, topic: str | None) -> bool:
     """Return whether the topic, or else the cluster, has offline partitions, but none with a running replica."""
-    from ktui._adapters.cluster.leaderless import has_electable_replica
-    from ktui._adapters.cluster.model import BrokerState
+    from ktui.adapters.cluster.leaderless import has_electable_replica
+    from ktui.adapters.cluster.model import BrokerState
 
     scope = state.snapshot.topics.get(topic or "") or state.snapshot.topics
     up = {broker.id for broker in state.snapshot.brokers if broker.state is BrokerState.UP}

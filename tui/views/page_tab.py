@@ -6,15 +6,15 @@ from functools import cached_property
 
 from textual.app import ComposeResult
 
-from ktui._tui.actions.page_stack import Location
-from ktui._tui.actions.resource_types import SAMPLE_COMMANDS
-from ktui._tui.resources.page_tabs import PageTab, page_at
-from ktui._tui.views.messages import Navigate
-from ktui._tui.views.tab_names import tab_names
-from ktui._tui.views.tabbed_view import TAB_STEPS
-from ktui._tui.views.view import View
-from ktui._widgets.bars.status_line import StatusLine
-from ktui._widgets.lines.segments import StatusSegment
+from ktui.tui.actions.page_stack import Location
+from ktui.tui.actions.resource_types import SAMPLE_COMMANDS
+from ktui.tui.resources.page_tabs import PageTab, page_at
+from ktui.tui.views.messages import Navigate
+from ktui.tui.views.tab_names import tab_names
+from ktui.tui.views.tabbed_view import TAB_STEPS
+from ktui.tui.views.view import View
+from ktui.widgets.bars.status_line import StatusLine
+from ktui.widgets.lines.segments import StatusSegment
 
 
 class PageTabView(View):

@@ -8,19 +8,19 @@ from typing import TYPE_CHECKING
 
 from textual.containers import Vertical
 
-from ktui._tui.actions.page_stack import Location
-from ktui._tui.actions.screens import BY_NAME
-from ktui._tui.console.state import ConsoleState
+from ktui.tui.actions.page_stack import Location
+from ktui.tui.actions.screens import BY_NAME
+from ktui.tui.console.state import ConsoleState
 
 if TYPE_CHECKING:
-    from ktui._tui.views.view import View
+    from ktui.tui.views.view import View
 
 
 def load_view_class(screen: str, *, is_choice: bool = False) -> type[View]:
     """Import and return the view class of a screen, or of its subject picker if `is_choice` is set."""
     definition = BY_NAME[screen]
     module, _, name = (definition.choice if is_choice else definition.view).rpartition(".")
-    view: type[View] = getattr(import_module(f"ktui._tui.views.{module}"), name)
+    view: type[View] = getattr(import_module(f"ktui.tui.views.{module}"), name)
     return view
 
 

@@ -10,14 +10,14 @@ from typing import TYPE_CHECKING, Final, Generic, TypeVar
 
 from textual.widget import Widget
 
-from ktui._adapters.client.connections.gate.activity import Activity, automatic
-from ktui._adapters.cluster.model import ReadFailure
-from ktui._adapters.common.concurrency import shielded
-from ktui._adapters.common.errors import AdapterError, FailureKind
-from ktui._tui.console.state import ConsoleState
+from ktui.adapters.client.connections.gate.activity import Activity, automatic
+from ktui.adapters.cluster.model import ReadFailure
+from ktui.adapters.common.concurrency import shielded
+from ktui.adapters.common.errors import AdapterError, FailureKind
+from ktui.tui.console.state import ConsoleState
 
 if TYPE_CHECKING:
-    from ktui._adapters.live.connect import LiveCluster
+    from ktui.adapters.live.connect import LiveCluster
 
 T = TypeVar("T")
 MAX_RETRY_INTERVAL_S: Final = 10.0

@@ -5,13 +5,13 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Final
 
-from ktui._adapters.common.formats import counted
-from ktui._adapters.live.state_publisher import ClusterState
-from ktui._adapters.problems.model import ProblemKind
-from ktui._tui.actions.commands import key_text
-from ktui._tui.actions.screen import Screen
-from ktui._widgets.text.cells import Line, TextRun, Tone
-from ktui._widgets.text.fitting import cell_width
+from ktui.adapters.common.formats import counted
+from ktui.adapters.live.state_publisher import ClusterState
+from ktui.adapters.problems.model import ProblemKind
+from ktui.tui.actions.commands import key_text
+from ktui.tui.actions.screen import Screen
+from ktui.widgets.text.cells import Line, TextRun, Tone
+from ktui.widgets.text.fitting import cell_width
 
 _GAP: Final = 2
 

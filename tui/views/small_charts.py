@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from ktui._adapters.rates.frames import TIERS
-from ktui._adapters.rates.snapshot import RatesSnapshot
-from ktui._tui.cells.rate_sparklines import span_s
-from ktui._tui.text.chart_data import max_sample_gap_s
+from ktui.adapters.rates.frames import TIERS
+from ktui.adapters.rates.snapshot import RatesSnapshot
+from ktui.tui.cells.rate_sparklines import span_s
+from ktui.tui.text.chart_data import max_sample_gap_s
 
 
 def chart_span_s(rates: RatesSnapshot) -> int:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from ktui._widgets.text.cells import Line, TextRun, Tone
+from ktui.widgets.text.cells import Line, TextRun, Tone
 
 
 def tab_names(names: Iterable[str], active: str) -> Line:

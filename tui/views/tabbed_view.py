@@ -8,17 +8,17 @@ from typing import Final
 from textual import on
 from textual.widget import Widget
 
-from ktui._tui.actions.page_stack import Location
-from ktui._tui.console.state import ConsoleState
-from ktui._tui.lists.name_filter import NameFilter
-from ktui._tui.text.sanitise import safe
-from ktui._tui.views.tab_names import tab_names
-from ktui._tui.views.table_screen import TableScreen
-from ktui._widgets.bars.status_line import StatusLine
-from ktui._widgets.lines.lines_panel import LinesPanel
-from ktui._widgets.lines.segments import StatusSegment
-from ktui._widgets.tables.big_table import BigTable
-from ktui._widgets.text.cells import Line
+from ktui.tui.actions.page_stack import Location
+from ktui.tui.console.state import ConsoleState
+from ktui.tui.lists.name_filter import NameFilter
+from ktui.tui.text.sanitise import safe
+from ktui.tui.views.tab_names import tab_names
+from ktui.tui.views.table_screen import TableScreen
+from ktui.widgets.bars.status_line import StatusLine
+from ktui.widgets.lines.lines_panel import LinesPanel
+from ktui.widgets.lines.segments import StatusSegment
+from ktui.widgets.tables.big_table import BigTable
+from ktui.widgets.text.cells import Line
 
 TAB_STEPS: Final = {"next-tab": 1, "previous-tab": -1}
 

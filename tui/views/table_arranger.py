@@ -8,13 +8,13 @@ from typing import Final
 
 from textual.widget import Widget
 
-from ktui._adapters.common.steps import Steps
-from ktui._tui.cells.row_order import ArrangedRows, RowCriteria, arrange_rows, reapply_order
-from ktui._tui.lists.cached_order import RESORT_S
-from ktui._tui.lists.name_filter import NameFilter
-from ktui._tui.lists.rebuild import IncrementalRebuilder
-from ktui._widgets.tables.big_table import BigTable
-from ktui._widgets.tables.rows import RowModel
+from ktui.adapters.common.steps import Steps
+from ktui.tui.cells.row_order import ArrangedRows, RowCriteria, arrange_rows, reapply_order
+from ktui.tui.lists.cached_order import RESORT_S
+from ktui.tui.lists.name_filter import NameFilter
+from ktui.tui.lists.rebuild import IncrementalRebuilder
+from ktui.widgets.tables.big_table import BigTable
+from ktui.widgets.tables.rows import RowModel
 
 _RESORTED_ROWS_PER_S: Final = 1_000
 """The pace at which a table is sorted again while some of its sort values are unknown."""

@@ -9,32 +9,32 @@ from typing import ClassVar, Final
 
 from textual import on
 
-from ktui._adapters.common.formats import counted
-from ktui._adapters.common.steps import Steps
-from ktui._tui.actions.command import CommandError
-from ktui._tui.actions.selection import Resource
-from ktui._tui.cells.row_filter import passing_rows
-from ktui._tui.cells.row_order import CellSort, RowCriteria, starts_descending
-from ktui._tui.console.state import ConsoleState
-from ktui._tui.lists.empty_result import explain_empty_result
-from ktui._tui.lists.matching import Matcher
-from ktui._tui.lists.name_filter import NameFilter
-from ktui._tui.lists.query import STATE, Query
-from ktui._tui.lists.rebuild import InputPriority
-from ktui._tui.lists.relations import has_all_group_offsets
-from ktui._tui.lists.sort_argument import parse_sort_argument
-from ktui._tui.lists.state_names import state_completions
-from ktui._tui.subject import NO_SUBJECT, Kind, Subject
-from ktui._tui.text.chart_data import file_stem
-from ktui._tui.text.formats import number
-from ktui._tui.text.sanitise import safe
-from ktui._tui.views.keys import FILTER_KEY_HINTS, QUALIFIER_HINTS, KeyEntry
-from ktui._tui.views.messages import OthersInSight, Say
-from ktui._tui.views.table_arranger import TableArranger
-from ktui._tui.views.view import View
-from ktui._widgets.tables.big_table import BigTable
-from ktui._widgets.tables.rows import RowModel
-from ktui._widgets.text.cells import NO_VALUE, Cell, ColumnSpec, Line, TextRun, Tone, as_line, plain
+from ktui.adapters.common.formats import counted
+from ktui.adapters.common.steps import Steps
+from ktui.tui.actions.command import CommandError
+from ktui.tui.actions.selection import Resource
+from ktui.tui.cells.row_filter import passing_rows
+from ktui.tui.cells.row_order import CellSort, RowCriteria, starts_descending
+from ktui.tui.console.state import ConsoleState
+from ktui.tui.lists.empty_result import explain_empty_result
+from ktui.tui.lists.matching import Matcher
+from ktui.tui.lists.name_filter import NameFilter
+from ktui.tui.lists.query import STATE, Query
+from ktui.tui.lists.rebuild import InputPriority
+from ktui.tui.lists.relations import has_all_group_offsets
+from ktui.tui.lists.sort_argument import parse_sort_argument
+from ktui.tui.lists.state_names import state_completions
+from ktui.tui.subject import NO_SUBJECT, Kind, Subject
+from ktui.tui.text.chart_data import file_stem
+from ktui.tui.text.formats import number
+from ktui.tui.text.sanitise import safe
+from ktui.tui.views.keys import FILTER_KEY_HINTS, QUALIFIER_HINTS, KeyEntry
+from ktui.tui.views.messages import OthersInSight, Say
+from ktui.tui.views.table_arranger import TableArranger
+from ktui.tui.views.view import View
+from ktui.widgets.tables.big_table import BigTable
+from ktui.widgets.tables.rows import RowModel
+from ktui.widgets.text.cells import NO_VALUE, Cell, ColumnSpec, Line, TextRun, Tone, as_line, plain
 
 MAX_MARKS: Final = 1_000
 """The largest list whose rows can all be marked at once."""
@@ -521,8 +521,8 @@ class TableScreen(View):
 
     async def _export_table(self, path: Path) -> None:
         """Write the table in time slices, and report the result in a notification."""
-        from ktui._tui.exports.new_files import last_export, track_export
-        from ktui._tui.exports.table_file import export_table
+        from ktui.tui.exports.new_files import last_export, track_export
+        from ktui.tui.exports.table_file import export_table
 
         if reminder := last_export().reminder():
             self.notify(safe(reminder), severity="warning", markup=False)

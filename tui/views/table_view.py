@@ -8,20 +8,20 @@ from typing import ClassVar
 from textual import on
 from textual.widget import Widget
 
-from ktui._adapters.common.steps import Steps
-from ktui._adapters.rates.snapshot import RatesSnapshot
-from ktui._tui.actions.command import CommandError
-from ktui._tui.actions.page_stack import Location
-from ktui._tui.cells.rates import IN_TABLES, SparkWidths
-from ktui._tui.console.state import ConsoleState
-from ktui._tui.lists.name_filter import NameFilter
-from ktui._tui.lists.rebuild import IncrementalRebuilder
-from ktui._tui.text.verdict import NO_VISIBLE_TOPICS_MESSAGE
-from ktui._tui.views.messages import OthersInSight
-from ktui._tui.views.table_screen import TableScreen
-from ktui._widgets.tables.big_table import BigTable
-from ktui._widgets.tables.rows import RowModel
-from ktui._widgets.text.cells import ColumnSpec
+from ktui.adapters.common.steps import Steps
+from ktui.adapters.rates.snapshot import RatesSnapshot
+from ktui.tui.actions.command import CommandError
+from ktui.tui.actions.page_stack import Location
+from ktui.tui.cells.rates import IN_TABLES, SparkWidths
+from ktui.tui.console.state import ConsoleState
+from ktui.tui.lists.name_filter import NameFilter
+from ktui.tui.lists.rebuild import IncrementalRebuilder
+from ktui.tui.text.verdict import NO_VISIBLE_TOPICS_MESSAGE
+from ktui.tui.views.messages import OthersInSight
+from ktui.tui.views.table_screen import TableScreen
+from ktui.widgets.tables.big_table import BigTable
+from ktui.widgets.tables.rows import RowModel
+from ktui.widgets.text.cells import ColumnSpec
 
 MAX_ROW_AGE_S = 10.0
 """The interval at which rows are rebuilt even if nothing changed, so that idle topics' sparklines fill up."""

@@ -5,18 +5,18 @@ from __future__ import annotations
 from collections.abc import Collection, Mapping, Sequence
 from typing import Final
 
-from ktui._adapters.problems.model import Problem, Severity
-from ktui._adapters.problems.tracker import ProblemsSnapshot
-from ktui._adapters.timeline.event_group import EMPTY_TIMELINE, TimelineSnapshot
-from ktui._tui.actions.commands import BY_NAME, key_text
-from ktui._tui.actions.page_stack import Location
-from ktui._tui.actions.screens import BY_NAME as SCREENS
-from ktui._tui.actions.screens import NUMBERED
-from ktui._tui.console.state import ConsoleState
-from ktui._tui.problems.descriptions import SEVERITY_TONE
-from ktui._tui.text.formats import number
-from ktui._widgets.bars.tab_bar import Tab, TabBar
-from ktui._widgets.text.cells import TextRun, Tone
+from ktui.adapters.problems.model import Problem, Severity
+from ktui.adapters.problems.tracker import ProblemsSnapshot
+from ktui.adapters.timeline.event_group import EMPTY_TIMELINE, TimelineSnapshot
+from ktui.tui.actions.commands import BY_NAME, key_text
+from ktui.tui.actions.page_stack import Location
+from ktui.tui.actions.screens import BY_NAME as SCREENS
+from ktui.tui.actions.screens import NUMBERED
+from ktui.tui.console.state import ConsoleState
+from ktui.tui.problems.descriptions import SEVERITY_TONE
+from ktui.tui.text.formats import number
+from ktui.widgets.bars.tab_bar import Tab, TabBar
+from ktui.widgets.text.cells import TextRun, Tone
 
 _NUMBERED_NAMES: Final = frozenset(screen.name for screen in NUMBERED)
 

@@ -14,32 +14,32 @@ from textual.containers import Vertical
 from textual.widget import Widget
 from textual.worker import Worker, WorkerState
 
-from ktui._adapters.cluster.model import CUT_OFF_FAULT, LISTED_AS_PROBLEMS, BrokerState, ReadFailure
-from ktui._adapters.groups.snapshot import NO_INTEREST, GroupInterest
-from ktui._adapters.live.state_publisher import ClusterState
-from ktui._tui.actions.command import CommandError
-from ktui._tui.actions.commands import BY_NAME
-from ktui._tui.actions.page_stack import Location
-from ktui._tui.actions.resource_types import KINDS
-from ktui._tui.actions.screens import BY_NAME as SCREENS
-from ktui._tui.actions.selection import Resource, Selection
-from ktui._tui.console.state import ConsoleState
-from ktui._tui.subject import NO_SUBJECT, Kind, Ref, Subject, subject_of
-from ktui._tui.text.formats import age
-from ktui._tui.text.names import short_name
-from ktui._tui.text.read_failures import DEFAULT_FAILURE_LINES, read_failure_lines
-from ktui._tui.text.sanitise import safe
-from ktui._tui.views import object_keys
-from ktui._tui.views.choices import commands_with_choice
-from ktui._tui.views.help_page import HelpPage
-from ktui._tui.views.keys import FILTER_KEY_HINTS, NO_PRIORITY_KEYS, KeyEntry
-from ktui._tui.views.messages import Navigate, OffersChanged, SubjectChanged, TaskFailed
-from ktui._widgets.bars.status_line import StatusLine
-from ktui._widgets.lines.lines_panel import LinesPanel
-from ktui._widgets.lines.segments import StatusSegment
-from ktui._widgets.output.ordered_keys import OrderedKeysApp
-from ktui._widgets.text.cells import ColumnSpec, Line, TextRun, Tone
-from ktui._widgets.text.fitting import cell_width, cut_start
+from ktui.adapters.cluster.model import CUT_OFF_FAULT, LISTED_AS_PROBLEMS, BrokerState, ReadFailure
+from ktui.adapters.groups.snapshot import NO_INTEREST, GroupInterest
+from ktui.adapters.live.state_publisher import ClusterState
+from ktui.tui.actions.command import CommandError
+from ktui.tui.actions.commands import BY_NAME
+from ktui.tui.actions.page_stack import Location
+from ktui.tui.actions.resource_types import KINDS
+from ktui.tui.actions.screens import BY_NAME as SCREENS
+from ktui.tui.actions.selection import Resource, Selection
+from ktui.tui.console.state import ConsoleState
+from ktui.tui.subject import NO_SUBJECT, Kind, Ref, Subject, subject_of
+from ktui.tui.text.formats import age
+from ktui.tui.text.names import short_name
+from ktui.tui.text.read_failures import DEFAULT_FAILURE_LINES, read_failure_lines
+from ktui.tui.text.sanitise import safe
+from ktui.tui.views import object_keys
+from ktui.tui.views.choices import commands_with_choice
+from ktui.tui.views.help_page import HelpPage
+from ktui.tui.views.keys import FILTER_KEY_HINTS, NO_PRIORITY_KEYS, KeyEntry
+from ktui.tui.views.messages import Navigate, OffersChanged, SubjectChanged, TaskFailed
+from ktui.widgets.bars.status_line import StatusLine
+from ktui.widgets.lines.lines_panel import LinesPanel
+from ktui.widgets.lines.segments import StatusSegment
+from ktui.widgets.output.ordered_keys import OrderedKeysApp
+from ktui.widgets.text.cells import ColumnSpec, Line, TextRun, Tone
+from ktui.widgets.text.fitting import cell_width, cut_start
 
 MAX_BREADCRUMBS: Final = 4
 """The maximum number of locations shown. A longer history is cut to its most recent entries."""

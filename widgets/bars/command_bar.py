@@ -9,11 +9,11 @@ from textual import on
 from textual.binding import Binding, BindingType
 from textual.message import Message
 
-from ktui._widgets.bars.prompt_bar import PromptBar
-from ktui._widgets.forms.line_input import LineInput
-from ktui._widgets.lines.line_widget import Note
-from ktui._widgets.text.cells import Line, TextRun, Tone, line
-from ktui._widgets.text.fitting import cell_width, text_width
+from ktui.widgets.bars.prompt_bar import PromptBar
+from ktui.widgets.forms.line_input import LineInput
+from ktui.widgets.lines.line_widget import Note
+from ktui.widgets.text.cells import Line, TextRun, Tone, line
+from ktui.widgets.text.fitting import cell_width, text_width
 
 MAX_HISTORY_LENGTH = 100
 MAX_LISTED_COMPLETIONS = 8

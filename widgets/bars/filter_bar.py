@@ -10,8 +10,8 @@ from textual.actions import SkipAction
 from textual.binding import Binding, BindingType
 from textual.message import Message
 
-from ktui._widgets.bars.prompt_bar import PromptBar
-from ktui._widgets.forms.line_input import LineInput
+from ktui.widgets.bars.prompt_bar import PromptBar
+from ktui.widgets.forms.line_input import LineInput
 
 
 class FilterBar(PromptBar):

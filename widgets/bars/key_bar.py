@@ -7,9 +7,9 @@ from collections.abc import Sequence
 from textual.binding import Binding
 from textual.events import Click
 
-from ktui._widgets.lines.line_widget import LineWidget
-from ktui._widgets.text.cells import Line, TextRun, Tone
-from ktui._widgets.text.fitting import cell_width, text_width
+from ktui.widgets.lines.line_widget import LineWidget
+from ktui.widgets.text.cells import Line, TextRun, Tone
+from ktui.widgets.text.fitting import cell_width, text_width
 
 GAP = 2
 

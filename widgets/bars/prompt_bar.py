@@ -9,9 +9,9 @@ from textual.binding import Binding, BindingType
 from textual.containers import Horizontal
 from textual.widget import Widget
 
-from ktui._widgets.forms.line_input import LineInput
-from ktui._widgets.lines.line_widget import Note
-from ktui._widgets.text.cells import Line, TextRun, Tone, line
+from ktui.widgets.forms.line_input import LineInput
+from ktui.widgets.lines.line_widget import Note
+from ktui.widgets.text.cells import Line, TextRun, Tone, line
 
 
 class PromptBar(Horizontal):

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from ktui._widgets.lines.line_widget import LineWidget
-from ktui._widgets.lines.segments import StatusSegment, arrange
-from ktui._widgets.text.cells import Line
-from ktui._widgets.text.tones import badge_css
+from ktui.widgets.lines.line_widget import LineWidget
+from ktui.widgets.lines.segments import StatusSegment, arrange
+from ktui.widgets.text.cells import Line
+from ktui.widgets.text.tones import badge_css
 
 
 class StatusLine(LineWidget):

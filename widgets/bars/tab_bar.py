@@ -8,10 +8,10 @@ from dataclasses import replace
 from textual import events
 from textual.message import Message
 
-from ktui._frozen import frozen
-from ktui._widgets.lines.line_widget import LineWidget
-from ktui._widgets.text.cells import Line, TextRun, Tone
-from ktui._widgets.text.fitting import cell_width
+from ktui.frozen import frozen
+from ktui.widgets.lines.line_widget import LineWidget
+from ktui.widgets.text.cells import Line, TextRun, Tone
+from ktui.widgets.text.fitting import cell_width
 
 
 @frozen

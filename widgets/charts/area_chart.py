@@ -8,14 +8,14 @@ from functools import lru_cache
 from math import ceil, inf
 from typing import Final
 
-from ktui._frozen import frozen
-from ktui._lower_bound import LowerBound
-from ktui._past_rate import PastEstimate, PastRate, of_same_kind
-from ktui._widgets.charts.chart_axes import time_ticks, to_datetime, value_axis_labels, value_axis_ticks
-from ktui._widgets.charts.marks import ChartEvent, EventLabels, markers_between, overlay_markers, place_labels
-from ktui._widgets.charts.sparklines import Glyphs
-from ktui._widgets.text.cells import Align, Line, TextRun, Tone
-from ktui._widgets.text.fitting import fit, text_width
+from ktui.frozen import frozen
+from ktui.lower_bound import LowerBound
+from ktui.past_rate import PastEstimate, PastRate, of_same_kind
+from ktui.widgets.charts.chart_axes import time_ticks, to_datetime, value_axis_labels, value_axis_ticks
+from ktui.widgets.charts.marks import ChartEvent, EventLabels, markers_between, overlay_markers, place_labels
+from ktui.widgets.charts.sparklines import Glyphs
+from ktui.widgets.text.cells import Align, Line, TextRun, Tone
+from ktui.widgets.text.fitting import fit, text_width
 
 Points = Sequence[tuple[float, float | None]]
 """Pairs of a Unix timestamp and the value in the second that ends then, oldest first."""

@@ -18,15 +18,15 @@ from textual.strip import Strip
 from textual.timer import Timer
 from textual.widget import Widget
 
-from ktui._widgets.charts.chart_data import ChartData
-from ktui._widgets.charts.chart_rendering import ChartLine, RenderedChart, render_chart
-from ktui._widgets.charts.plotting import Ink
-from ktui._widgets.charts.sparklines import Glyphs
-from ktui._widgets.tables.regions import line_regions
-from ktui._widgets.text.cells import Tone
-from ktui._widgets.text.fitting import text_width
-from ktui._widgets.text.painting import build_strip
-from ktui._widgets.text.tones import DEFAULT_EXPORT_COLOURS, SERIES_COLOURS, ToneStyles, tone_css
+from ktui.widgets.charts.chart_data import ChartData
+from ktui.widgets.charts.chart_rendering import ChartLine, RenderedChart, render_chart
+from ktui.widgets.charts.plotting import Ink
+from ktui.widgets.charts.sparklines import Glyphs
+from ktui.widgets.tables.regions import line_regions
+from ktui.widgets.text.cells import Tone
+from ktui.widgets.text.fitting import text_width
+from ktui.widgets.text.painting import build_strip
+from ktui.widgets.text.tones import DEFAULT_EXPORT_COLOURS, SERIES_COLOURS, ToneStyles, tone_css
 
 SERIES_CLASS: Final = "chart--series-{}"
 SERIES_COUNT: Final = len(SERIES_COLOURS[""])

@@ -8,7 +8,7 @@ from itertools import count, takewhile
 from math import ceil, floor, gcd, log10
 from typing import Final
 
-from ktui._frozen import frozen
+from ktui.frozen import frozen
 
 PREFIXES: Final = ((1e12, "T"), (1e9, "G"), (1e6, "M"), (1e3, "k"))
 MANTISSAS: Final = (1.0, 2.0, 2.5, 5.0, 10.0)

@@ -8,10 +8,10 @@ from datetime import tzinfo
 from math import inf, isfinite
 from typing import Final
 
-from ktui._frozen import frozen
-from ktui._widgets.charts.chart_axes import short_number
-from ktui._widgets.charts.marks import ChartEvent
-from ktui._widgets.charts.sparklines import Values
+from ktui.frozen import frozen
+from ktui.widgets.charts.chart_axes import short_number
+from ktui.widgets.charts.marks import ChartEvent
+from ktui.widgets.charts.sparklines import Values
 
 Stretch = list[tuple[float, float]]
 """A sequence of (time, value) samples without gaps."""

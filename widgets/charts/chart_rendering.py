@@ -8,17 +8,17 @@ from operator import itemgetter
 from string import ascii_lowercase
 from typing import Final
 
-from ktui._frozen import frozen
-from ktui._lower_bound import LowerBound
-from ktui._widgets.charts.chart_axes import (
+from ktui.frozen import frozen
+from ktui.lower_bound import LowerBound
+from ktui.widgets.charts.chart_axes import (
     AxisTick,
     time_range_labels,
     time_ticks,
     value_axis_labels,
     value_axis_ticks,
 )
-from ktui._widgets.charts.chart_data import ChartData, Stretch
-from ktui._widgets.charts.marks import (
+from ktui.widgets.charts.chart_data import ChartData, Stretch
+from ktui.widgets.charts.marks import (
     MARK,
     EventLabels,
     EventMarker,
@@ -26,12 +26,12 @@ from ktui._widgets.charts.marks import (
     overlay_markers,
     place_labels,
 )
-from ktui._widgets.charts.plotting import AxesFrame, Curve, InkPiece, PlottingUnavailableError, plot
-from ktui._widgets.charts.sparklines import Glyphs
-from ktui._widgets.text.cells import Align, Tone
-from ktui._widgets.text.distinct_names import cut_distinct
-from ktui._widgets.text.fitting import cut, fit, text_width
-from ktui._widgets.text.names_in_text import fit_text
+from ktui.widgets.charts.plotting import AxesFrame, Curve, InkPiece, PlottingUnavailableError, plot
+from ktui.widgets.charts.sparklines import Glyphs
+from ktui.widgets.text.cells import Align, Tone
+from ktui.widgets.text.distinct_names import cut_distinct
+from ktui.widgets.text.fitting import cut, fit, text_width
+from ktui.widgets.text.names_in_text import fit_text
 
 AXIS_LINES: Final = 2
 CELLS_PER_LETTER: Final = 18

@@ -7,8 +7,8 @@ from itertools import groupby
 from operator import itemgetter
 from typing import Final, NamedTuple
 
-from ktui._widgets.text.cells import TextRun, Tone
-from ktui._widgets.text.fitting import text_width
+from ktui.widgets.text.cells import TextRun, Tone
+from ktui.widgets.text.fitting import text_width
 
 MARK: Final = "┊"
 

@@ -14,12 +14,12 @@ from itertools import groupby
 from types import ModuleType
 from typing import Any, Final
 
-from ktui._frozen import frozen
-from ktui._lower_bound import LowerBound
-from ktui._past_rate import PastEstimate, PastRate
-from ktui._widgets.charts.chart_axes import AxisTick
-from ktui._widgets.charts.sparklines import Glyphs
-from ktui._widgets.text.cells import Tone
+from ktui.frozen import frozen
+from ktui.lower_bound import LowerBound
+from ktui.past_rate import PastEstimate, PastRate
+from ktui.widgets.charts.chart_axes import AxisTick
+from ktui.widgets.charts.sparklines import Glyphs
+from ktui.widgets.text.cells import Tone
 
 Ink = Tone | int
 """The colour of a piece of a chart: a tone, or the number of a series."""

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from ktui._widgets.text.cells import Line, TextRun, Tone
+from ktui.widgets.text.cells import Line, TextRun, Tone
 
 _FULL = "━"
 _REST = "─"

@@ -10,11 +10,11 @@ from itertools import pairwise
 from math import ceil, isfinite
 from typing import Final
 
-from ktui._frozen import frozen
-from ktui._lower_bound import LowerBound
-from ktui._past_rate import of_same_kind
-from ktui._widgets.text.cells import Align, ColumnSpec, Line, TextRun, Tone
-from ktui._widgets.text.fitting import fit
+from ktui.frozen import frozen
+from ktui.lower_bound import LowerBound
+from ktui.past_rate import of_same_kind
+from ktui.widgets.text.cells import Align, ColumnSpec, Line, TextRun, Tone
+from ktui.widgets.text.fitting import fit
 
 Values = tuple[float | None, ...]
 """Samples, oldest first, with None for a missing sample."""

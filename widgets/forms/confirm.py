@@ -12,13 +12,13 @@ from textual.containers import Horizontal
 from textual.message import Message
 from textual.widget import Widget
 
-from ktui._widgets.forms.dialog import Dialog
-from ktui._widgets.forms.line_input import LineInput
-from ktui._widgets.forms.push_button import PushButton
-from ktui._widgets.lines.line_widget import Note
-from ktui._widgets.lines.lines_panel import LinesPanel
-from ktui._widgets.output.ordered_keys import IMMEDIATE_KEYS, OrderedKeysApp
-from ktui._widgets.text.cells import Line, TextRun, Tone, line
+from ktui.widgets.forms.dialog import Dialog
+from ktui.widgets.forms.line_input import LineInput
+from ktui.widgets.forms.push_button import PushButton
+from ktui.widgets.lines.line_widget import Note
+from ktui.widgets.lines.lines_panel import LinesPanel
+from ktui.widgets.output.ordered_keys import IMMEDIATE_KEYS, OrderedKeysApp
+from ktui.widgets.text.cells import Line, TextRun, Tone, line
 
 MAX_STATUS_LINES = 6
 _READ_FIRST = "Nothing has changed yet. Review the plan, then press enter again."

@@ -13,8 +13,8 @@ from textual.content import Content
 from textual.screen import ModalScreen
 from textual.widget import Widget
 
-from ktui._widgets.lines.lines_panel import LinesPanel
-from ktui._widgets.text.names_in_text import fit_text
+from ktui.widgets.lines.lines_panel import LinesPanel
+from ktui.widgets.text.names_in_text import fit_text
 
 Result = TypeVar("Result")
 MIN_BODY_HEIGHT = 2

@@ -13,7 +13,7 @@ from textual.geometry import Size
 from textual.widget import Widget
 from textual.widgets.text_area import Document, EditResult, Location, WrappedDocument
 
-from ktui._widgets.forms.pastes import restore_line_breaks
+from ktui.widgets.forms.pastes import restore_line_breaks
 
 _UNDECODED_BYTE: Final = re.compile("[\ud800-\udfff]")
 _MAX_UNDERLINED: Final = 200

@@ -13,9 +13,9 @@ from textual.containers import Horizontal, VerticalScroll
 from textual.widget import Widget
 from textual.worker import Worker, WorkerState
 
-from ktui._frozen import frozen
-from ktui._widgets.forms.dialog import Dialog
-from ktui._widgets.forms.form_fields import (
+from ktui.frozen import frozen
+from ktui.widgets.forms.dialog import Dialog
+from ktui.widgets.forms.form_fields import (
     ARROWS,
     FieldKind,
     FieldRow,
@@ -23,13 +23,13 @@ from ktui._widgets.forms.form_fields import (
     basic_field_error,
     is_field_visible,
 )
-from ktui._widgets.forms.inputs import Choice
-from ktui._widgets.forms.line_input import LineInput, printable
-from ktui._widgets.forms.push_button import PushButton
-from ktui._widgets.forms.sections import AdvancedToggle, SectionHeading
-from ktui._widgets.lines.line_widget import Note
-from ktui._widgets.lines.lines_panel import LinesPanel
-from ktui._widgets.text.cells import Line, TextRun, Tone, line
+from ktui.widgets.forms.inputs import Choice
+from ktui.widgets.forms.line_input import LineInput, printable
+from ktui.widgets.forms.push_button import PushButton
+from ktui.widgets.forms.sections import AdvancedToggle, SectionHeading
+from ktui.widgets.lines.line_widget import Note
+from ktui.widgets.lines.lines_panel import LinesPanel
+from ktui.widgets.text.cells import Line, TextRun, Tone, line
 
 Values = Mapping[str, str]
 SEND_GROUP = "form.send"

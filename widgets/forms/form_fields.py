@@ -14,12 +14,12 @@ from textual.containers import Horizontal, Vertical
 from textual.message import Message
 from textual.suggester import SuggestFromList
 
-from ktui._frozen import frozen
-from ktui._widgets.forms.inputs import Choice, LinesInput
-from ktui._widgets.forms.line_input import LineInput
-from ktui._widgets.lines.line_widget import Note
-from ktui._widgets.lines.lines_panel import LinesPanel
-from ktui._widgets.text.cells import TextRun, Tone, line
+from ktui.frozen import frozen
+from ktui.widgets.forms.inputs import Choice, LinesInput
+from ktui.widgets.forms.line_input import LineInput
+from ktui.widgets.lines.line_widget import Note
+from ktui.widgets.lines.lines_panel import LinesPanel
+from ktui.widgets.text.cells import TextRun, Tone, line
 
 LABEL_WIDTH = 22
 ARROWS: Final = (

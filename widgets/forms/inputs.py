@@ -14,15 +14,15 @@ from textual.strip import Strip
 from textual.widgets import TextArea
 from textual.widgets.text_area import DocumentNavigator
 
-from ktui._widgets.forms.exact_text import (
+from ktui.widgets.forms.exact_text import (
     ExactDocument,
     MaskedWrapping,
     masked_text,
     take_invisible_character,
     take_paste,
 )
-from ktui._widgets.lines.line_widget import LineWidget
-from ktui._widgets.text.cells import Line, TextRun, Tone, line
+from ktui.widgets.lines.line_widget import LineWidget
+from ktui.widgets.text.cells import Line, TextRun, Tone, line
 
 LINES_HEIGHT = 3
 

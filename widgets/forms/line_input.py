@@ -15,8 +15,8 @@ from textual.strip import Strip
 from textual.suggester import Suggester
 from textual.widgets import Input
 
-from ktui._widgets.forms.exact_text import mask, masked_text, take_invisible_character, take_paste
-from ktui._widgets.text.fitting import ELLIPSIS
+from ktui.widgets.forms.exact_text import mask, masked_text, take_invisible_character, take_paste
+from ktui.widgets.text.fitting import ELLIPSIS
 
 
 def printable(text: str) -> str:

@@ -10,9 +10,9 @@ from textual.geometry import Size
 from textual.message import Message
 from textual.strip import Strip
 
-from ktui._widgets.lines.line_widget import LineWidget
-from ktui._widgets.text.cells import Line, TextRun, Tone, line
-from ktui._widgets.text.fitting import cell_width
+from ktui.widgets.lines.line_widget import LineWidget
+from ktui.widgets.text.cells import Line, TextRun, Tone, line
+from ktui.widgets.text.fitting import cell_width
 
 
 class PushButton(LineWidget, can_focus=True):

@@ -10,10 +10,10 @@ from textual.binding import Binding, BindingType
 from textual.message import Message
 from textual.strip import Strip
 
-from ktui._widgets.forms.form_fields import ARROWS, FieldRow
-from ktui._widgets.lines.line_widget import LineWidget
-from ktui._widgets.text.cells import Line, TextRun, Tone, line
-from ktui._widgets.text.fitting import text_width
+from ktui.widgets.forms.form_fields import ARROWS, FieldRow
+from ktui.widgets.lines.line_widget import LineWidget
+from ktui.widgets.text.cells import Line, TextRun, Tone, line
+from ktui.widgets.text.fitting import text_width
 
 _OPEN, _CLOSED = "▾", "▸"
 _LABEL = "Advanced"

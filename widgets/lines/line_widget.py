@@ -6,10 +6,10 @@ from textual.geometry import Region, Size
 from textual.strip import Strip
 from textual.widget import Widget
 
-from ktui._widgets.text.cells import Line
-from ktui._widgets.text.fitting import cell_width
-from ktui._widgets.text.painting import line_strip
-from ktui._widgets.text.tones import ToneStyles, tone_css
+from ktui.widgets.text.cells import Line
+from ktui.widgets.text.fitting import cell_width
+from ktui.widgets.text.painting import line_strip
+from ktui.widgets.text.tones import ToneStyles, tone_css
 
 
 class LineWidget(Widget):

@@ -10,12 +10,12 @@ from textual.geometry import Size
 from textual.scroll_view import ScrollView
 from textual.strip import Strip
 
-from ktui._widgets.tables.regions import line_regions
-from ktui._widgets.text.cells import Line, TextRun
-from ktui._widgets.text.fitting import cell_width, wrap_line
-from ktui._widgets.text.names_in_text import shorten_names
-from ktui._widgets.text.painting import line_strip
-from ktui._widgets.text.tones import ToneStyles, tone_css
+from ktui.widgets.tables.regions import line_regions
+from ktui.widgets.text.cells import Line, TextRun
+from ktui.widgets.text.fitting import cell_width, wrap_line
+from ktui.widgets.text.names_in_text import shorten_names
+from ktui.widgets.text.painting import line_strip
+from ktui.widgets.text.tones import ToneStyles, tone_css
 
 
 def _trim_rule(line: Line, width: int) -> Line:

@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from dataclasses import field, replace
 
-from ktui._frozen import frozen
-from ktui._widgets.text.cells import Line, TextRun
-from ktui._widgets.text.fitting import cell_width, cut_line
-from ktui._widgets.text.names_in_text import shorten_names
+from ktui.frozen import frozen
+from ktui.widgets.text.cells import Line, TextRun
+from ktui.widgets.text.fitting import cell_width, cut_line
+from ktui.widgets.text.names_in_text import shorten_names
 
 GAP = 2
 

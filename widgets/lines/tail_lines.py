@@ -10,11 +10,11 @@ from textual.message import Message
 from textual.strip import Strip
 from textual.widget import Widget
 
-from ktui._widgets.tables.regions import line_regions
-from ktui._widgets.text.cells import SELECTED_MARK, Line, TextRun, Tone, line
-from ktui._widgets.text.fitting import fit_line
-from ktui._widgets.text.painting import build_strip, line_strip
-from ktui._widgets.text.tones import ToneStyles, tone_css
+from ktui.widgets.tables.regions import line_regions
+from ktui.widgets.text.cells import SELECTED_MARK, Line, TextRun, Tone, line
+from ktui.widgets.text.fitting import fit_line
+from ktui.widgets.text.painting import build_strip, line_strip
+from ktui.widgets.text.tones import ToneStyles, tone_css
 
 GUTTER = 2
 """The width of the cursor mark and the space after it."""

@@ -23,8 +23,8 @@ from textual.screen import Screen
 from textual.timer import Timer
 from textual.widget import Widget
 
-from ktui._widgets.output.compositor import CullingCompositor
-from ktui._widgets.output.screen_buffer import DiffUpdate, ScreenBuffer
+from ktui.widgets.output.compositor import CullingCompositor
+from ktui.widgets.output.screen_buffer import DiffUpdate, ScreenBuffer
 
 WINDOW_BYTES: Final = 1_000
 """The number of unread bytes below which another frame may be sent, so that small changes go out immediately."""

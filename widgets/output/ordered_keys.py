@@ -19,7 +19,7 @@ from textual.command import CommandPalette
 from textual.keys import key_to_character
 from textual.message_pump import MessagePump
 
-from ktui._widgets.output.pointer import AimedEvent, PointerEvent, PointerGuard
+from ktui.widgets.output.pointer import AimedEvent, PointerEvent, PointerGuard
 
 Result = TypeVar("Result")
 InputEvent = events.Key | events.Paste

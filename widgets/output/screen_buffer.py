@@ -19,7 +19,7 @@ from textual._compositor import ChopsUpdate, CompositorUpdate, LayoutUpdate  # n
 from textual.geometry import Size
 from textual.strip import Strip
 
-from ktui._widgets.output.cell_styles import (
+from ktui.widgets.output.cell_styles import (
     PLAIN,
     CellStyle,
     style_for_space,

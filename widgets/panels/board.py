@@ -12,11 +12,11 @@ from textual.message import Message
 from textual.strip import Strip
 from textual.widget import Widget
 
-from ktui._widgets.panels.panel import PlacedPanel, bottom_border, row_text, top_border
-from ktui._widgets.tables.regions import line_regions
-from ktui._widgets.text.cells import SELECTED_MARK, Line, TextRun, Tone
-from ktui._widgets.text.painting import build_strip
-from ktui._widgets.text.tones import ToneStyles, tone_css
+from ktui.widgets.panels.panel import PlacedPanel, bottom_border, row_text, top_border
+from ktui.widgets.tables.regions import line_regions
+from ktui.widgets.text.cells import SELECTED_MARK, Line, TextRun, Tone
+from ktui.widgets.text.painting import build_strip
+from ktui.widgets.text.tones import ToneStyles, tone_css
 
 
 class Selectable(NamedTuple):

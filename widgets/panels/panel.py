@@ -7,9 +7,9 @@ from typing import Final
 
 from textual.geometry import Region
 
-from ktui._frozen import frozen
-from ktui._widgets.text.cells import Line, TextRun, Tone
-from ktui._widgets.text.fitting import cell_width, cut_line, fit_line
+from ktui.frozen import frozen
+from ktui.widgets.text.cells import Line, TextRun, Tone
+from ktui.widgets.text.fitting import cell_width, cut_line, fit_line
 
 ROW_OVERHEAD: Final = 5
 """The number of cells in a row taken up by the borders, the selection mark and padding."""

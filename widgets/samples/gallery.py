@@ -12,22 +12,22 @@ from textual import on
 from textual.app import App, ComposeResult
 from textual.binding import Binding, BindingType
 
-from ktui._widgets.bars.command_bar import CommandBar
-from ktui._widgets.bars.filter_bar import FilterBar
-from ktui._widgets.bars.key_bar import KeyBar
-from ktui._widgets.bars.status_line import StatusLine
-from ktui._widgets.charts.chart import Chart
-from ktui._widgets.charts.chart_axes import short_number
-from ktui._widgets.charts.chart_data import ChartData, ChartSeries
-from ktui._widgets.charts.sparklines import Aggregation, Glyphs, SparkShape, rate_cell, rate_column
-from ktui._widgets.forms.confirm import ConfirmName, Notice
-from ktui._widgets.forms.form import FormOutcome, FormScreen, Values
-from ktui._widgets.forms.form_fields import FieldKind, FieldSpec
-from ktui._widgets.lines.lines_panel import LinesPanel
-from ktui._widgets.lines.segments import StatusSegment
-from ktui._widgets.tables.big_table import BigTable
-from ktui._widgets.tables.rows import Row, RowModel, TupleModel
-from ktui._widgets.text.cells import Align, ColumnSpec, Line, TextRun, Tone, line
+from ktui.widgets.bars.command_bar import CommandBar
+from ktui.widgets.bars.filter_bar import FilterBar
+from ktui.widgets.bars.key_bar import KeyBar
+from ktui.widgets.bars.status_line import StatusLine
+from ktui.widgets.charts.chart import Chart
+from ktui.widgets.charts.chart_axes import short_number
+from ktui.widgets.charts.chart_data import ChartData, ChartSeries
+from ktui.widgets.charts.sparklines import Aggregation, Glyphs, SparkShape, rate_cell, rate_column
+from ktui.widgets.forms.confirm import ConfirmName, Notice
+from ktui.widgets.forms.form import FormOutcome, FormScreen, Values
+from ktui.widgets.forms.form_fields import FieldKind, FieldSpec
+from ktui.widgets.lines.lines_panel import LinesPanel
+from ktui.widgets.lines.segments import StatusSegment
+from ktui.widgets.tables.big_table import BigTable
+from ktui.widgets.tables.rows import Row, RowModel, TupleModel
+from ktui.widgets.text.cells import Align, ColumnSpec, Line, TextRun, Tone, line
 
 SAMPLES: Final = 300
 FIRST_AT: Final = 1_766_498_400.0

@@ -13,16 +13,16 @@ from textual.message import Message
 from textual.scroll_view import ScrollView
 from textual.strip import Strip
 
-from ktui._frozen import frozen
-from ktui._widgets.tables.columns import lay_out
-from ktui._widgets.tables.regions import line_regions
-from ktui._widgets.tables.reused_rows import RowStore
-from ktui._widgets.tables.rows import EMPTY_MODEL, OrderedRows, Row, RowModel
-from ktui._widgets.tables.table_lines import GUTTER
-from ktui._widgets.tables.table_painter import TablePainter
-from ktui._widgets.text.cells import ColumnSpec, TextRun, plain
-from ktui._widgets.text.fitting import wrap_line
-from ktui._widgets.text.tones import ToneStyles, tone_css
+from ktui.frozen import frozen
+from ktui.widgets.tables.columns import lay_out
+from ktui.widgets.tables.regions import line_regions
+from ktui.widgets.tables.reused_rows import RowStore
+from ktui.widgets.tables.rows import EMPTY_MODEL, OrderedRows, Row, RowModel
+from ktui.widgets.tables.table_lines import GUTTER
+from ktui.widgets.tables.table_painter import TablePainter
+from ktui.widgets.text.cells import ColumnSpec, TextRun, plain
+from ktui.widgets.text.fitting import wrap_line
+from ktui.widgets.text.tones import ToneStyles, tone_css
 
 HEADER_HEIGHT = 1
 EMPTY_TEXT_LINE = 2

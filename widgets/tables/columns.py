@@ -6,8 +6,8 @@ from collections.abc import Sequence
 from dataclasses import replace
 from itertools import pairwise
 
-from ktui._frozen import frozen
-from ktui._widgets.text.cells import Align, ColumnSpec
+from ktui.frozen import frozen
+from ktui.widgets.text.cells import Align, ColumnSpec
 
 GAP = 1
 _MIN_SPARE_FOR_WIDE_GAPS = 12

@@ -9,12 +9,12 @@ from textual import events
 from textual.binding import Binding, BindingType
 from textual.strip import Strip
 
-from ktui._widgets.tables.big_table import BigTable
-from ktui._widgets.tables.rows import Row
-from ktui._widgets.tables.table_lines import GUTTER, row_runs
-from ktui._widgets.tables.table_painter import TablePainter
-from ktui._widgets.text.cells import Line
-from ktui._widgets.text.painting import line_strip
+from ktui.widgets.tables.big_table import BigTable
+from ktui.widgets.tables.rows import Row
+from ktui.widgets.tables.table_lines import GUTTER, row_runs
+from ktui.widgets.tables.table_painter import TablePainter
+from ktui.widgets.text.cells import Line
+from ktui.widgets.text.painting import line_strip
 
 
 class _GridPainter(TablePainter):

@@ -6,10 +6,10 @@ from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from typing import Final, NamedTuple
 
-from ktui._widgets.tables.columns import GAP, PlacedColumn, lay_out, lay_out_with
-from ktui._widgets.tables.names import TableNames
-from ktui._widgets.text.cells import ColumnSpec
-from ktui._widgets.text.fitting import text_width
+from ktui.widgets.tables.columns import GAP, PlacedColumn, lay_out, lay_out_with
+from ktui.widgets.tables.names import TableNames
+from ktui.widgets.text.cells import ColumnSpec
+from ktui.widgets.text.fitting import text_width
 
 LONG_NAME: Final = 32
 READABLE_WIDTH: Final = 26

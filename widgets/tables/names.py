@@ -6,13 +6,13 @@ from collections.abc import Iterable, Iterator, Sequence
 from functools import partial
 from typing import Final
 
-from ktui._widgets.tables.columns import PlacedColumn
-from ktui._widgets.tables.rows import EMPTY_MODEL, OrderedRows, Row, RowModel, TupleModel
-from ktui._widgets.text.cells import Align, ColumnSpec, Line, TextRun, as_line, plain
-from ktui._widgets.text.fitting import ELLIPSIS, cell_width, cut, text_width
-from ktui._widgets.text.labels import Labels
-from ktui._widgets.text.name_index import NameIndex
-from ktui._widgets.text.names_in_text import LONG_NAME, shorten_names
+from ktui.widgets.tables.columns import PlacedColumn
+from ktui.widgets.tables.rows import EMPTY_MODEL, OrderedRows, Row, RowModel, TupleModel
+from ktui.widgets.text.cells import Align, ColumnSpec, Line, TextRun, as_line, plain
+from ktui.widgets.text.fitting import ELLIPSIS, cell_width, cut, text_width
+from ktui.widgets.text.labels import Labels
+from ktui.widgets.text.name_index import NameIndex
+from ktui.widgets.text.names_in_text import LONG_NAME, shorten_names
 
 NameParts = Sequence[Sequence[str]]
 """A column's names in any order, in one or more parts."""

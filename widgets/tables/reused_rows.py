@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Hashable
 from typing import Final
 
-from ktui._widgets.tables.rows import Row, RowModel
+from ktui.widgets.tables.rows import Row, RowModel
 
 _MAX_ROWS: Final = 1_000
 

@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Final
 
-from ktui._widgets.tables.columns import PlacedColumn
-from ktui._widgets.tables.name_layout import READABLE_WIDTH
-from ktui._widgets.tables.names import TableNames
-from ktui._widgets.tables.rows import Row
-from ktui._widgets.text.cells import SELECTED_MARK, Align, Line, TextRun, Tone, as_line
-from ktui._widgets.text.fitting import fit_line, text_width
+from ktui.widgets.tables.columns import PlacedColumn
+from ktui.widgets.tables.name_layout import READABLE_WIDTH
+from ktui.widgets.tables.names import TableNames
+from ktui.widgets.tables.rows import Row
+from ktui.widgets.text.cells import SELECTED_MARK, Align, Line, TextRun, Tone, as_line
+from ktui.widgets.text.fitting import fit_line, text_width
 
 GUTTER: Final = 3
 """The width of the gutter: the selection mark, the row's symbol and a space."""

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Hashable, Mapping, Sequence
 from typing import Protocol
 
-from ktui._frozen import frozen
-from ktui._widgets.text.cells import Cell, ColumnSpec, TextRun, Tone
+from ktui.frozen import frozen
+from ktui.widgets.text.cells import Cell, ColumnSpec, TextRun, Tone
 
 
 @frozen

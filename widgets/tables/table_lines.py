@@ -5,14 +5,14 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Final
 
-from ktui._widgets.tables.columns import PlacedColumn
-from ktui._widgets.tables.names import TableNames, title_with_prefix
-from ktui._widgets.tables.row_cells import GUTTER as GUTTER
-from ktui._widgets.tables.row_cells import MARK_SIGN as MARK_SIGN
-from ktui._widgets.tables.row_cells import fitted_runs, sized_cells
-from ktui._widgets.tables.rows import Row, TupleModel
-from ktui._widgets.text.cells import Align, TextRun, Tone, as_line
-from ktui._widgets.text.fitting import fit, text_width
+from ktui.widgets.tables.columns import PlacedColumn
+from ktui.widgets.tables.names import TableNames, title_with_prefix
+from ktui.widgets.tables.row_cells import GUTTER as GUTTER
+from ktui.widgets.tables.row_cells import MARK_SIGN as MARK_SIGN
+from ktui.widgets.tables.row_cells import fitted_runs, sized_cells
+from ktui.widgets.tables.rows import Row, TupleModel
+from ktui.widgets.text.cells import Align, TextRun, Tone, as_line
+from ktui.widgets.text.fitting import fit, text_width
 
 ClippedNames = Mapping[tuple[int, str], str]
 """The text to show for each shortened name, by column index and name."""

@@ -7,16 +7,16 @@ from typing import Final
 
 from textual.strip import Strip
 
-from ktui._widgets.tables.columns import PlacedColumn
-from ktui._widgets.tables.name_layout import lay_out_names
-from ktui._widgets.tables.names import TableNames
-from ktui._widgets.tables.row_cells import SizedCell, fitted_runs, sized_cells
-from ktui._widgets.tables.rows import Row, RowModel, TupleModel
-from ktui._widgets.tables.table_lines import GUTTER, header_line
-from ktui._widgets.text.cells import ColumnSpec, TextRun, Tone, line
-from ktui._widgets.text.painting import build_strip, line_strip
-from ktui._widgets.text.pieces import Piece, merge_pieces
-from ktui._widgets.text.tones import ToneStyles
+from ktui.widgets.tables.columns import PlacedColumn
+from ktui.widgets.tables.name_layout import lay_out_names
+from ktui.widgets.tables.names import TableNames
+from ktui.widgets.tables.row_cells import SizedCell, fitted_runs, sized_cells
+from ktui.widgets.tables.rows import Row, RowModel, TupleModel
+from ktui.widgets.tables.table_lines import GUTTER, header_line
+from ktui.widgets.text.cells import ColumnSpec, TextRun, Tone, line
+from ktui.widgets.text.painting import build_strip, line_strip
+from ktui.widgets.text.pieces import Piece, merge_pieces
+from ktui.widgets.text.tones import ToneStyles
 
 MAX_CACHED_CELLS: Final = 1_000
 

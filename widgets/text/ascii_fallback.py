@@ -7,7 +7,7 @@ from textual.color import Color
 from textual.filter import LineFilter
 from textual.scrollbar import ScrollBarRender
 
-from ktui._widgets.text.ascii_symbols import TABLE
+from ktui.widgets.text.ascii_symbols import TABLE
 
 
 class AsciiFilter(LineFilter):

@@ -6,7 +6,7 @@ from dataclasses import KW_ONLY, field
 from enum import StrEnum
 from typing import Final
 
-from ktui._frozen import frozen
+from ktui.frozen import frozen
 
 SELECTED_MARK: Final = "▌"
 """The marker at the left of the selected row."""

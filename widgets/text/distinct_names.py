@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable
 
-from ktui._widgets.text.fitting import cut_middle
-from ktui._widgets.text.labels import Labels
-from ktui._widgets.text.name_index import NameIndex
+from ktui.widgets.text.fitting import cut_middle
+from ktui.widgets.text.labels import Labels
+from ktui.widgets.text.name_index import NameIndex
 
 
 def cut_distinct(

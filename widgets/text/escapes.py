@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Final
 
-from ktui._widgets.text.cells import Line, Tone
+from ktui.widgets.text.cells import Line, Tone
 
 _PLAIN: Final = {Tone.MUTED: "2", Tone.TITLE: "1", Tone.WARN: "1", Tone.BAD: "1", Tone.MARK: "1"}
 _COLOURS: Final = {

@@ -6,7 +6,7 @@ from collections.abc import Iterator
 
 from rich.cells import cell_len
 
-from ktui._widgets.text.cells import Align, Cell, Line, TextRun, Tone, as_line
+from ktui.widgets.text.cells import Align, Cell, Line, TextRun, Tone, as_line
 
 ELLIPSIS = "…"
 

@@ -12,8 +12,8 @@ from functools import cached_property, lru_cache, partial
 from typing import Final
 from zlib import crc32
 
-from ktui._widgets.text.fitting import ELLIPSIS, cut_middle, cut_start, head, text_width
-from ktui._widgets.text.name_index import WORD, NameIndex
+from ktui.widgets.text.fitting import ELLIPSIS, cut_middle, cut_start, head, text_width
+from ktui.widgets.text.name_index import WORD, NameIndex
 
 _WORD_WIDTH: Final = 12
 """The number of characters by which a word is recognised."""

@@ -7,10 +7,10 @@ from collections.abc import Callable
 from dataclasses import replace
 from typing import Final
 
-from ktui._widgets.text.cells import Line, TextRun, plain
-from ktui._widgets.text.fitting import cut, text_width
-from ktui._widgets.text.labels import Labels
-from ktui._widgets.text.name_index import NameIndex
+from ktui.widgets.text.cells import Line, TextRun, plain
+from ktui.widgets.text.fitting import cut, text_width
+from ktui.widgets.text.labels import Labels
+from ktui.widgets.text.name_index import NameIndex
 
 LONG_NAME: Final = re.compile(r"[A-Za-z_][\w.-]{22,}\w", re.ASCII)
 """Matches a word that is too long to be English, and has only the characters of a topic name."""

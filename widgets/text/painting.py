@@ -9,10 +9,10 @@ from rich.segment import Segment
 from rich.style import Style
 from textual.strip import Strip
 
-from ktui._widgets.text.cells import Line
-from ktui._widgets.text.fitting import fit_line
-from ktui._widgets.text.pieces import merge_pieces
-from ktui._widgets.text.tones import ToneStyles
+from ktui.widgets.text.cells import Line
+from ktui.widgets.text.fitting import fit_line
+from ktui.widgets.text.pieces import merge_pieces
+from ktui.widgets.text.tones import ToneStyles
 
 _CONTROLS: Final = dict.fromkeys((*range(0x20), *range(0x7F, 0xA0)))
 

@@ -9,7 +9,7 @@ from textual.css.styles import RenderStyles
 from textual.dom import DOMNode
 from textual.widget import Widget
 
-from ktui._widgets.text.cells import Tone
+from ktui.widgets.text.cells import Tone
 
 TONE_CLASS: dict[Tone, str] = {tone: f"tone--{tone.value}" for tone in Tone}
 SELECTED_CLASS: Final = "selected"

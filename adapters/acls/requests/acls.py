@@ -8,13 +8,13 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Final
 
-from ktui._adapters.acls.model import ALL_OPERATIONS, AclEntry, AclPatternType, Permission, ResourceKind
-from ktui._adapters.client.connections.codec import ApiKey, exchange
-from ktui._adapters.client.connections.gate.denials import unless_denied
-from ktui._adapters.client.connections.link import Link
-from ktui._adapters.client.protocol.acl_operation import AclOperation
-from ktui._adapters.client.protocol.error_codes import ErrorCode, error_for_code, raise_for_code
-from ktui._adapters.common.errors import ConfigError, RequestError
+from ktui.adapters.acls.model import ALL_OPERATIONS, AclEntry, AclPatternType, Permission, ResourceKind
+from ktui.adapters.client.connections.codec import ApiKey, exchange
+from ktui.adapters.client.connections.gate.denials import unless_denied
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.client.protocol.error_codes import ErrorCode, error_for_code, raise_for_code
+from ktui.adapters.common.errors import ConfigError, RequestError
 
 _ANY: Final = 1
 _KINDS: Final[Mapping[int, str]] = dict(enumerate(ResourceKind, 2))

@@ -5,15 +5,15 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
-from ktui._adapters.acls.model import Quota
-from ktui._adapters.acls.quota_precedence import Entity
-from ktui._adapters.client.connections.codec import ApiKey, Fields, exchange, supports
-from ktui._adapters.client.connections.gate.denials import unless_denied
-from ktui._adapters.client.connections.link import Link
-from ktui._adapters.client.protocol.error_codes import raise_for_code
-from ktui._adapters.client.requests.change_result import ChangeResult
-from ktui._adapters.client.requests.config_reader import blocking_link
-from ktui._adapters.common.errors import NotSupportedError, ProtocolError
+from ktui.adapters.acls.model import Quota
+from ktui.adapters.acls.quota_precedence import Entity
+from ktui.adapters.client.connections.codec import ApiKey, Fields, exchange, supports
+from ktui.adapters.client.connections.gate.denials import unless_denied
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.protocol.error_codes import raise_for_code
+from ktui.adapters.client.requests.change_result import ChangeResult
+from ktui.adapters.client.requests.config_reader import blocking_link
+from ktui.adapters.common.errors import NotSupportedError, ProtocolError
 
 
 async def describe_quotas(link: Link) -> tuple[Quota, ...]:

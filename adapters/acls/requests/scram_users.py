@@ -11,16 +11,16 @@ from collections.abc import Mapping, Sequence
 from dataclasses import field
 from typing import Any, Final
 
-from ktui._adapters.acls.model import ScramUser
-from ktui._adapters.client.connections.codec import ApiKey, exchange
-from ktui._adapters.client.connections.gate.denials import unless_denied
-from ktui._adapters.client.connections.link import Link
-from ktui._adapters.client.protocol.error_codes import ErrorCode, raise_for_code
-from ktui._adapters.client.requests.change_result import ChangeResult
-from ktui._adapters.client.requests.config_reader import blocking_link
-from ktui._adapters.common.errors import NotSupportedError, ProtocolError
-from ktui._adapters.common.secret import Secret
-from ktui._frozen import frozen
+from ktui.adapters.acls.model import ScramUser
+from ktui.adapters.client.connections.codec import ApiKey, exchange
+from ktui.adapters.client.connections.gate.denials import unless_denied
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.protocol.error_codes import ErrorCode, raise_for_code
+from ktui.adapters.client.requests.change_result import ChangeResult
+from ktui.adapters.client.requests.config_reader import blocking_link
+from ktui.adapters.common.errors import NotSupportedError, ProtocolError
+from ktui.adapters.common.secret import Secret
+from ktui.frozen import frozen
 
 SHA_256: Final = "SCRAM-SHA-256"
 SHA_512: Final = "SCRAM-SHA-512"

@@ -11,10 +11,10 @@ import hmac
 from collections.abc import Callable, Iterator, Mapping
 from typing import Final, TypeVar
 
-from ktui._adapters.authentication.ciphers import decrypt_aes_cbc, decrypt_triple_des_cbc
-from ktui._adapters.authentication.der import INTEGER, SEQUENCE, DerError, Element, parse_der
-from ktui._adapters.authentication.java_stores.model import StoreError, WorkBudget
-from ktui._adapters.authentication.java_stores.rc2 import decrypt_rc2_cbc
+from ktui.adapters.authentication.ciphers import decrypt_aes_cbc, decrypt_triple_des_cbc
+from ktui.adapters.authentication.der import INTEGER, SEQUENCE, DerError, Element, parse_der
+from ktui.adapters.authentication.java_stores.model import StoreError, WorkBudget
+from ktui.adapters.authentication.java_stores.rc2 import decrypt_rc2_cbc
 
 T = TypeVar("T")
 _Cipher = tuple[Callable[[bytes, bytes, bytes], bytes], int]

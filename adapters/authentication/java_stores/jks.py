@@ -6,8 +6,8 @@ import hashlib
 import hmac
 from typing import Final
 
-from ktui._adapters.authentication.java_stores.encryption import utf_16
-from ktui._adapters.authentication.java_stores.model import (
+from ktui.adapters.authentication.java_stores.encryption import utf_16
+from ktui.adapters.authentication.java_stores.model import (
     Certificate,
     JavaStore,
     KeyEntry,

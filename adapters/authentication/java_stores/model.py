@@ -5,8 +5,8 @@ from __future__ import annotations
 from dataclasses import field
 from typing import Final
 
-from ktui._adapters.authentication.der import parse_der
-from ktui._frozen import frozen
+from ktui.adapters.authentication.der import parse_der
+from ktui.frozen import frozen
 
 MAX_STORE_BYTES: Final = 2 << 20
 MAX_ENTRIES: Final = 2_000

@@ -9,9 +9,9 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Final
 
-from ktui._adapters.authentication.der import Element, parse_der
-from ktui._adapters.authentication.java_stores.encryption import decrypt, verify_mac
-from ktui._adapters.authentication.java_stores.model import (
+from ktui.adapters.authentication.der import Element, parse_der
+from ktui.adapters.authentication.java_stores.encryption import decrypt, verify_mac
+from ktui.adapters.authentication.java_stores.model import (
     Certificate,
     JavaStore,
     KeyEntry,
@@ -21,7 +21,7 @@ from ktui._adapters.authentication.java_stores.model import (
     check_entry_count,
     parse_certificate,
 )
-from ktui._frozen import frozen
+from ktui.frozen import frozen
 
 _DATA: Final = "1.2.840.113549.1.7.1"
 _ENCRYPTED_DATA: Final = "1.2.840.113549.1.7.6"

@@ -18,11 +18,11 @@ from copy import copy
 from functools import cache, lru_cache
 from typing import Final, TypeVar
 
-from ktui._adapters.authentication.certificate_validity import parse_validity
-from ktui._adapters.authentication.der import SEQUENCE, DerError, parse_der
-from ktui._adapters.authentication.java_stores.encryption import decrypt
-from ktui._adapters.authentication.java_stores.jks import parse_jks
-from ktui._adapters.authentication.java_stores.model import (
+from ktui.adapters.authentication.certificate_validity import parse_validity
+from ktui.adapters.authentication.der import SEQUENCE, DerError, parse_der
+from ktui.adapters.authentication.java_stores.encryption import decrypt
+from ktui.adapters.authentication.java_stores.jks import parse_jks
+from ktui.adapters.authentication.java_stores.model import (
     MAX_STORE_BYTES,
     Certificate,
     JavaStore,
@@ -32,10 +32,10 @@ from ktui._adapters.authentication.java_stores.model import (
     WorkBudget,
     parse_certificate,
 )
-from ktui._adapters.authentication.java_stores.pkcs12 import parse_pkcs12
-from ktui._adapters.common.formats import format_limit
-from ktui._adapters.common.secret import Secret
-from ktui._frozen import frozen
+from ktui.adapters.authentication.java_stores.pkcs12 import parse_pkcs12
+from ktui.adapters.common.formats import format_limit
+from ktui.adapters.common.secret import Secret
+from ktui.frozen import frozen
 
 K = TypeVar("K", bound=Hashable)
 T = TypeVar("T")

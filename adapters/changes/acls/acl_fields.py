@@ -10,7 +10,7 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import Any, Final
 
-from ktui._adapters.acls.model import (
+from ktui.adapters.acls.model import (
     ALL_OPERATIONS,
     ANY_HOST,
     CLUSTER_NAME,
@@ -19,9 +19,9 @@ from ktui._adapters.acls.model import (
     Permission,
     ResourceKind,
 )
-from ktui._adapters.client.protocol.acl_operation import AclOperation
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.parsing.fields import Field, FieldTimeContext, OneOf, Values, split_single
+from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.parsing.fields import Field, FieldTimeContext, OneOf, Values, split_single
 
 Operations = Sequence[str]
 _OPERATION_NAMES: Final = {

@@ -7,19 +7,19 @@ from collections.abc import Collection, Mapping, Sequence
 from functools import partial
 from typing import ClassVar, TypeVar
 
-from ktui._adapters.acls.model import AclEntry
-from ktui._adapters.changes.acls.acl_fields import ACL_FIELDS, acls_from_values
-from ktui._adapters.changes.acls.entries import distinct_principals, fetch_current_acls, validate_acls
-from ktui._adapters.changes.admin import AdminClient
-from ktui._adapters.changes.change import Change, ChangeSubject, SubjectKind
-from ktui._adapters.changes.evidence import ChangeEvidence, Proof
-from ktui._adapters.changes.operation import ApplyContext, Operation
-from ktui._adapters.changes.plan import ChangePlan
-from ktui._adapters.client.connections.link import Link
-from ktui._adapters.common.errors import RequestError
-from ktui._adapters.common.formats import counted
-from ktui._adapters.parsing.fields import Values
-from ktui._frozen import frozen
+from ktui.adapters.acls.model import AclEntry
+from ktui.adapters.changes.acls.acl_fields import ACL_FIELDS, acls_from_values
+from ktui.adapters.changes.acls.entries import distinct_principals, fetch_current_acls, validate_acls
+from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.changes.change import Change, ChangeSubject, SubjectKind
+from ktui.adapters.changes.evidence import ChangeEvidence, Proof
+from ktui.adapters.changes.operation import ApplyContext, Operation
+from ktui.adapters.changes.plan import ChangePlan
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.common.errors import RequestError
+from ktui.adapters.common.formats import counted
+from ktui.adapters.parsing.fields import Values
+from ktui.frozen import frozen
 
 
 @frozen

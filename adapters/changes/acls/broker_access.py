@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 
-from ktui._adapters.acls.evaluate import AccessDecision, evaluate_access
-from ktui._adapters.acls.model import AclEntry, ResourceKind
-from ktui._adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.acls.evaluate import AccessDecision, evaluate_access
+from ktui.adapters.acls.model import AclEntry, ResourceKind
+from ktui.adapters.client.protocol.acl_operation import AclOperation
 
 
 def broker_access_warnings(before: Iterable[AclEntry], after: Iterable[AclEntry]) -> Iterator[str]:

@@ -6,7 +6,7 @@ from collections.abc import Collection, Iterable, Iterator, Sequence
 from operator import attrgetter
 from typing import Final
 
-from ktui._adapters.acls.model import (
+from ktui.adapters.acls.model import (
     ALL_OPERATIONS,
     ANY_HOST,
     ANY_NAME,
@@ -17,12 +17,12 @@ from ktui._adapters.acls.model import (
     ResourceKind,
     quote_if_padded,
 )
-from ktui._adapters.acls.requests.acls import describe_acls
-from ktui._adapters.changes.acls.acl_fields import acl_command_args
-from ktui._adapters.changes.admin import AdminClient
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.protocol.acl_operation import AclOperation
-from ktui._adapters.common.errors import ConfigError
+from ktui.adapters.acls.requests.acls import describe_acls
+from ktui.adapters.changes.acls.acl_fields import acl_command_args
+from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.common.errors import ConfigError
 
 _KNOWN_VALUES: Final = (
     (attrgetter("kind"), frozenset(ResourceKind)),

@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Final
 
-from ktui._adapters.acls.evaluate import OPERATIONS
-from ktui._adapters.acls.hosts import broker_notation, parse_cidr
-from ktui._adapters.acls.model import (
+from ktui.adapters.acls.evaluate import OPERATIONS
+from ktui.adapters.acls.hosts import broker_notation, parse_cidr
+from ktui.adapters.acls.model import (
     ALL_OPERATIONS,
     ANY_HOST,
     ANY_NAME,
@@ -16,7 +16,7 @@ from ktui._adapters.acls.model import (
     Permission,
     ResourceKind,
 )
-from ktui._adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.client.protocol.acl_operation import AclOperation
 
 _USER: Final = "User"
 _STAR: Final = "*"

@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from ktui._adapters.changes.connectors.connector_operation import ConnectorChange
-from ktui._adapters.changes.evidence import Proof
-from ktui._adapters.connectors.configuration import ConfigSecrets, InvalidConnectorConfigError
-from ktui._adapters.connectors.worker import ConnectWorker
+from ktui.adapters.changes.connectors.connector_operation import ConnectorChange
+from ktui.adapters.changes.evidence import Proof
+from ktui.adapters.connectors.configuration import ConfigSecrets, InvalidConnectorConfigError
+from ktui.adapters.connectors.worker import ConnectWorker
 
 
 async def validate_connector_config(

@@ -11,22 +11,22 @@ from collections.abc import Mapping
 from functools import partial
 from typing import ClassVar, Final, TypeVar
 
-from ktui._adapters.changes.admin import AdminClient
-from ktui._adapters.changes.change import Change, ChangeSubject, Confirmation, ConfirmKind, SubjectKind
-from ktui._adapters.changes.evidence import ChangeEvidence, Proof
-from ktui._adapters.changes.guard import GuardName
-from ktui._adapters.changes.operation import ApplyContext, Operation, PlanContext
-from ktui._adapters.changes.plan import ChangePlan, PlanDraft
-from ktui._adapters.changes.preconditions import Precondition, Preconditions
-from ktui._adapters.changes.shell import format_ktui_command
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.common.errors import GuardError, RequestError
-from ktui._adapters.common.secret import Secret
-from ktui._adapters.common.shell_words import Positional
-from ktui._adapters.connectors.model import Connector
-from ktui._adapters.connectors.worker import NOT_FOUND, ConnectWorker
-from ktui._adapters.parsing.fields import AnyField, Field
-from ktui._frozen import frozen
+from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.changes.change import Change, ChangeSubject, Confirmation, ConfirmKind, SubjectKind
+from ktui.adapters.changes.evidence import ChangeEvidence, Proof
+from ktui.adapters.changes.guard import GuardName
+from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
+from ktui.adapters.changes.plan import ChangePlan, PlanDraft
+from ktui.adapters.changes.preconditions import Precondition, Preconditions
+from ktui.adapters.changes.shell import format_ktui_command
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.errors import GuardError, RequestError
+from ktui.adapters.common.secret import Secret
+from ktui.adapters.common.shell_words import Positional
+from ktui.adapters.connectors.model import Connector
+from ktui.adapters.connectors.worker import NOT_FOUND, ConnectWorker
+from ktui.adapters.parsing.fields import AnyField, Field
+from ktui.frozen import frozen
 
 
 @frozen

@@ -8,23 +8,23 @@ from dataclasses import replace
 from functools import partial
 from typing import Final, TypeVar
 
-from ktui._adapters.changes.connectors.connector_operation import (
+from ktui.adapters.changes.connectors.connector_operation import (
     CONFIRM_BY_NAME,
     ConnectorChange,
     ConnectorOperation,
     connector_undo_command,
 )
-from ktui._adapters.changes.evidence import ChangeEvidence
-from ktui._adapters.changes.operation import ApplyContext, PlanContext
-from ktui._adapters.changes.outdated_plans import outdated_plan_error
-from ktui._adapters.changes.plan import ChangePlan, PlanDraft
-from ktui._adapters.changes.preconditions import Precondition
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.common.errors import NothingToDoError
-from ktui._adapters.common.request_errors import PreconditionError
-from ktui._adapters.connectors.model import STOPPED, Connector
-from ktui._adapters.connectors.offsets import SourceOffset
-from ktui._frozen import frozen
+from ktui.adapters.changes.evidence import ChangeEvidence
+from ktui.adapters.changes.operation import ApplyContext, PlanContext
+from ktui.adapters.changes.outdated_plans import outdated_plan_error
+from ktui.adapters.changes.plan import ChangePlan, PlanDraft
+from ktui.adapters.changes.preconditions import Precondition
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.errors import NothingToDoError
+from ktui.adapters.common.request_errors import PreconditionError
+from ktui.adapters.connectors.model import STOPPED, Connector
+from ktui.adapters.connectors.offsets import SourceOffset
+from ktui.frozen import frozen
 
 _EXTERNAL_OFFSETS_NOTE: Final = (
     "This connector may also store offsets in an external system. Change those offsets separately."

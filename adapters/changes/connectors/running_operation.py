@@ -7,13 +7,13 @@ from abc import abstractmethod
 from collections.abc import Callable
 from typing import Any, Final, TypeVar
 
-from ktui._adapters.changes.connectors.connector_operation import ConnectorChange, ConnectorOperation
-from ktui._adapters.changes.evidence import ChangeEvidence, Proof
-from ktui._adapters.changes.operation import ApplyContext
-from ktui._adapters.changes.optional_reads import best_effort, unknown_to_none
-from ktui._adapters.changes.plan import ChangePlan
-from ktui._adapters.connectors.causes import summarize_trace
-from ktui._adapters.connectors.model import RUNNING, TRANSIENT_STATES, Connector
+from ktui.adapters.changes.connectors.connector_operation import ConnectorChange, ConnectorOperation
+from ktui.adapters.changes.evidence import ChangeEvidence, Proof
+from ktui.adapters.changes.operation import ApplyContext
+from ktui.adapters.changes.optional_reads import best_effort, unknown_to_none
+from ktui.adapters.changes.plan import ChangePlan
+from ktui.adapters.connectors.causes import summarize_trace
+from ktui.adapters.connectors.model import RUNNING, TRANSIENT_STATES, Connector
 
 C = TypeVar("C", bound=ConnectorChange)
 _STABLE_FRACTION: Final = 0.2

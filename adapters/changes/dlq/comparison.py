@@ -7,11 +7,11 @@ from collections import Counter
 from dataclasses import dataclass, field
 from typing import Final
 
-from ktui._adapters.changes.optional_reads import BEST_EFFORT_TIMEOUT_S, UNKNOWN, best_effort
-from ktui._adapters.dlq.dead_letter import DeadLetter
-from ktui._adapters.dlq.differences import differing_parts
-from ktui._adapters.dlq.originals import OriginalFetcher
-from ktui._adapters.records.record import Record
+from ktui.adapters.changes.optional_reads import BEST_EFFORT_TIMEOUT_S, UNKNOWN, best_effort
+from ktui.adapters.dlq.dead_letter import DeadLetter
+from ktui.adapters.dlq.differences import differing_parts
+from ktui.adapters.dlq.originals import OriginalFetcher
+from ktui.adapters.records.record import Record
 
 BUDGET_S: Final = 10.0
 """The time that one plan may spend on comparing. Scattered originals cost a fetch each."""

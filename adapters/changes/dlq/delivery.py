@@ -7,14 +7,14 @@ from dataclasses import dataclass, field
 from secrets import token_hex
 from typing import Final
 
-from ktui._adapters.changes.dlq.selection import OutgoingRecord
-from ktui._adapters.client.batches.builder import BatchBuilder
-from ktui._adapters.client.producer import Producer, ProducerBatch
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.client.types import TopicDescription, TopicPartition
-from ktui._adapters.common.errors import AdapterError, RequestError
-from ktui._adapters.dlq.journal import ProducedRecordLocation
-from ktui._adapters.dlq.receipts import Receipt
+from ktui.adapters.changes.dlq.selection import OutgoingRecord
+from ktui.adapters.client.batches.builder import BatchBuilder
+from ktui.adapters.client.producer import Producer, ProducerBatch
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.types import TopicDescription, TopicPartition
+from ktui.adapters.common.errors import AdapterError, RequestError
+from ktui.adapters.dlq.journal import ProducedRecordLocation
+from ktui.adapters.dlq.receipts import Receipt
 
 _CAUSED_BY_A_RECORD: Final = frozenset({
     ErrorCode.INVALID_RECORD, ErrorCode.INVALID_TIMESTAMP, ErrorCode.MESSAGE_TOO_LARGE, ErrorCode.RECORD_LIST_TOO_LARGE,

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import asyncio
 
-from ktui._adapters.changes.optional_reads import best_effort, unknown_to_none
-from ktui._adapters.dlq.dead_letter import RecordId
-from ktui._adapters.dlq.journal import JournalState
-from ktui._adapters.dlq.receipts import Receipt
-from ktui._adapters.dlq.topic_log import TopicAccess, TopicLog
+from ktui.adapters.changes.optional_reads import best_effort, unknown_to_none
+from ktui.adapters.dlq.dead_letter import RecordId
+from ktui.adapters.dlq.journal import JournalState
+from ktui.adapters.dlq.receipts import Receipt
+from ktui.adapters.dlq.topic_log import TopicAccess, TopicLog
 
 Deliveries = dict[tuple[str, RecordId], Receipt]
 

@@ -6,15 +6,15 @@ from collections.abc import Iterator, Mapping, Sequence
 from math import ceil
 from typing import Final
 
-from ktui._adapters.changes.dlq.comparison import BUDGET_S, Comparison
-from ktui._adapters.changes.dlq.selection import SendBack, SendBackSelection
-from ktui._adapters.changes.dlq.sender import batch_length
-from ktui._adapters.changes.dlq.targets import TargetTopic
-from ktui._adapters.changes.groups.readers import ReadingGroup
-from ktui._adapters.cluster.topics import TopicMap
-from ktui._adapters.common.formats import counted
-from ktui._adapters.dlq.causes import MAX_COUNTED_LETTERS
-from ktui._adapters.dlq.journal import BatchOutcome
+from ktui.adapters.changes.dlq.comparison import BUDGET_S, Comparison
+from ktui.adapters.changes.dlq.selection import SendBack, SendBackSelection
+from ktui.adapters.changes.dlq.sender import batch_length
+from ktui.adapters.changes.dlq.targets import TargetTopic
+from ktui.adapters.changes.groups.readers import ReadingGroup
+from ktui.adapters.cluster.topics import TopicMap
+from ktui.adapters.common.formats import counted
+from ktui.adapters.dlq.causes import MAX_COUNTED_LETTERS
+from ktui.adapters.dlq.journal import BatchOutcome
 
 Readers = Mapping[str, Sequence[ReadingGroup] | None]
 """The consumer groups of each target topic, or None if they could not be listed."""

@@ -11,16 +11,16 @@ from pathlib import Path
 from threading import Event
 from typing import Final, NamedTuple
 
-from ktui._adapters.changes.admin import AdminClient
-from ktui._adapters.changes.change import Change
-from ktui._adapters.changes.dlq.comparison import Comparison
-from ktui._adapters.changes.dlq.targets import TargetTopic, inspect_target
-from ktui._adapters.cluster.topic_names import is_internal_name
-from ktui._adapters.common.decoded_text import RecordPart
-from ktui._adapters.common.errors import AuthorizationError
-from ktui._adapters.common.masking import Masks
-from ktui._adapters.dlq.causes import MAX_COUNTED_LETTERS
-from ktui._adapters.dlq.dead_letter import (
+from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.changes.change import Change
+from ktui.adapters.changes.dlq.comparison import Comparison
+from ktui.adapters.changes.dlq.targets import TargetTopic, inspect_target
+from ktui.adapters.cluster.topic_names import is_internal_name
+from ktui.adapters.common.decoded_text import RecordPart
+from ktui.adapters.common.errors import AuthorizationError
+from ktui.adapters.common.masking import Masks
+from ktui.adapters.dlq.causes import MAX_COUNTED_LETTERS
+from ktui.adapters.dlq.dead_letter import (
     MAX_SEND_BACKS,
     SENT_BACK_HEADER,
     DeadLetter,
@@ -30,14 +30,14 @@ from ktui._adapters.dlq.dead_letter import (
     parse_dead_letter,
     times_sent_back,
 )
-from ktui._adapters.dlq.journal import BatchOutcome, JournalState
-from ktui._adapters.dlq.originals import OriginalFetcher, has_same_bytes
-from ktui._adapters.dlq.receipts import Receipt
-from ktui._adapters.records.partitioning.learner import PartitionGrowthDetector
-from ktui._adapters.records.record import Record
-from ktui._adapters.records.writing.new_records import NewRecord
-from ktui._adapters.records.writing.record_sizes import JAVA_LIMIT, batch_size, fits_compressed
-from ktui._frozen import frozen
+from ktui.adapters.dlq.journal import BatchOutcome, JournalState
+from ktui.adapters.dlq.originals import OriginalFetcher, has_same_bytes
+from ktui.adapters.dlq.receipts import Receipt
+from ktui.adapters.records.partitioning.learner import PartitionGrowthDetector
+from ktui.adapters.records.record import Record
+from ktui.adapters.records.writing.new_records import NewRecord
+from ktui.adapters.records.writing.record_sizes import JAVA_LIMIT, batch_size, fits_compressed
+from ktui.frozen import frozen
 
 DEFAULT_SEND_RATE: Final = 100
 DEFAULT_TRIAL_WAIT_S: Final = 5

@@ -13,47 +13,47 @@ from functools import partial
 from threading import Event
 from typing import Final
 
-from ktui._adapters.changes.dlq.delivery import Delivery, deliver
-from ktui._adapters.changes.dlq.selection import (
+from ktui.adapters.changes.dlq.delivery import Delivery, deliver
+from ktui.adapters.changes.dlq.selection import (
     OutgoingRecord,
     SendBack,
     SendBackSelection,
     prepare_outgoing,
 )
-from ktui._adapters.changes.evidence import with_message
-from ktui._adapters.changes.operation import ApplyContext
-from ktui._adapters.changes.optional_reads import BEST_EFFORT_TIMEOUT_S, best_effort
-from ktui._adapters.changes.topic_checks import require_topic
-from ktui._adapters.client.producer import Producer
-from ktui._adapters.client.protocol.error_codes import ErrorCode, error_for_code
-from ktui._adapters.common.concurrency import shielded
-from ktui._adapters.common.errors import (
+from ktui.adapters.changes.evidence import with_message
+from ktui.adapters.changes.operation import ApplyContext
+from ktui.adapters.changes.optional_reads import BEST_EFFORT_TIMEOUT_S, best_effort
+from ktui.adapters.changes.topic_checks import require_topic
+from ktui.adapters.client.producer import Producer
+from ktui.adapters.client.protocol.error_codes import ErrorCode, error_for_code
+from ktui.adapters.common.concurrency import shielded
+from ktui.adapters.common.errors import (
     AdapterError,
     ConfigError,
     NoResponseError,
     RequestError,
     UnknownOutcomeError,
 )
-from ktui._adapters.common.formats import counted
-from ktui._adapters.dlq.dead_letter import (
+from ktui.adapters.common.formats import counted
+from ktui.adapters.dlq.dead_letter import (
     SENT_BACK_HEADER,
     DeadLetter,
     FailureCause,
     RecordId,
     parse_dead_letter,
 )
-from ktui._adapters.dlq.journal import (
+from ktui.adapters.dlq.journal import (
     BatchOutcome,
     Journal,
     JournalBatch,
     ProducedRecordLocation,
     check_batch_outcome,
 )
-from ktui._adapters.dlq.originals import OriginalFetcher
-from ktui._adapters.dlq.receipts import Receipt
-from ktui._adapters.dlq.topic_log import TopicLog
-from ktui._adapters.records.reading.partition_cursor import format_partitions
-from ktui._adapters.records.writing.record_sizes import JAVA_LIMIT
+from ktui.adapters.dlq.originals import OriginalFetcher
+from ktui.adapters.dlq.receipts import Receipt
+from ktui.adapters.dlq.topic_log import TopicLog
+from ktui.adapters.records.reading.partition_cursor import format_partitions
+from ktui.adapters.records.writing.record_sizes import JAVA_LIMIT
 
 _POLL_INTERVAL_S: Final = 0.25
 _MAX_BATCH_RECORDS: Final = 500

@@ -7,23 +7,23 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import field, replace
 from typing import Final
 
-from ktui._adapters.changes.admin import AdminClient
-from ktui._adapters.changes.change import SubjectKind
-from ktui._adapters.changes.optional_reads import UNKNOWN, best_effort
-from ktui._adapters.client.protocol.acl_operation import AclOperation
-from ktui._adapters.client.protocol.topic_settings import topic_settings
-from ktui._adapters.client.types import TopicDescription
-from ktui._adapters.dlq.dead_letter import times_sent_back
-from ktui._adapters.dlq.topic_log import TopicLog
-from ktui._adapters.records.partitioning.learner import (
+from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.changes.change import SubjectKind
+from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort
+from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.client.protocol.topic_settings import topic_settings
+from ktui.adapters.client.types import TopicDescription
+from ktui.adapters.dlq.dead_letter import times_sent_back
+from ktui.adapters.dlq.topic_log import TopicLog
+from ktui.adapters.records.partitioning.learner import (
     PartitionerFit,
     PartitionerLearner,
     PartitionGrowthDetector,
 )
-from ktui._adapters.records.partitioning.partitioners import DEFAULT_PARTITIONER, partition_for_key
-from ktui._adapters.records.record import Record
-from ktui._adapters.records.writing.timestamp_limits import TimestampLimits
-from ktui._frozen import frozen
+from ktui.adapters.records.partitioning.partitioners import DEFAULT_PARTITIONER, partition_for_key
+from ktui.adapters.records.record import Record
+from ktui.adapters.records.writing.timestamp_limits import TimestampLimits
+from ktui.frozen import frozen
 
 _SAMPLE_SIZE: Final = 32
 

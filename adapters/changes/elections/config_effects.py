@@ -11,22 +11,22 @@ from collections.abc import Iterator, Mapping
 from functools import partial
 from typing import Final
 
-from ktui._adapters.changes.admin import AdminClient
-from ktui._adapters.changes.guard import GuardName, GuardRefusal
-from ktui._adapters.changes.optional_reads import UNKNOWN, Unknown, best_effort
-from ktui._adapters.changes.preconditions import Findings
-from ktui._adapters.changes.reassignments.batched.verdicts import name_partitions
-from ktui._adapters.changes.topics.configs import ConfigOwner
-from ktui._adapters.client.connections.codec import ApiKey, supports
-from ktui._adapters.client.requests.config_values import ConfigResourceType, ConfigSource
-from ktui._adapters.client.requests.topic_partitions import ElrPartition, describe_partitions_by_topic
-from ktui._adapters.client.types import TopicPartition
-from ktui._adapters.cluster.model import MIN_ISR
-from ktui._adapters.cluster.partitions import Partition
-from ktui._adapters.common.errors import AdapterError, NotSupportedError
-from ktui._adapters.common.formats import name_brokers
-from ktui._adapters.common.suggestions import STATUS
-from ktui._adapters.parsing.fields import Field
+from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.changes.guard import GuardName, GuardRefusal
+from ktui.adapters.changes.optional_reads import UNKNOWN, Unknown, best_effort
+from ktui.adapters.changes.preconditions import Findings
+from ktui.adapters.changes.reassignments.batched.verdicts import name_partitions
+from ktui.adapters.changes.topics.configs import ConfigOwner
+from ktui.adapters.client.connections.codec import ApiKey, supports
+from ktui.adapters.client.requests.config_values import ConfigResourceType, ConfigSource
+from ktui.adapters.client.requests.topic_partitions import ElrPartition, describe_partitions_by_topic
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.cluster.model import MIN_ISR
+from ktui.adapters.cluster.partitions import Partition
+from ktui.adapters.common.errors import AdapterError, NotSupportedError
+from ktui.adapters.common.formats import name_brokers
+from ktui.adapters.common.suggestions import STATUS
+from ktui.adapters.parsing.fields import Field
 
 IGNORE_ELR: Final = Field(
     "ignores_elr",

@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from dataclasses import field
 from enum import StrEnum
 
-from ktui._frozen import frozen
+from ktui.frozen import frozen
 
 
 class LossBasis(StrEnum):

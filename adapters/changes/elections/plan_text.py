@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Sequence
 from typing import Final
 
-from ktui._adapters.changes.elections.forecast import Candidate, ElectionForecast, LossBasis, OfflinePartition
-from ktui._adapters.changes.topics.remote_metadata import remote_metadata_warnings
-from ktui._adapters.cluster.topic_names import is_internal_name
-from ktui._adapters.common.formats import counted, name_brokers, plural
+from ktui.adapters.changes.elections.forecast import Candidate, ElectionForecast, LossBasis, OfflinePartition
+from ktui.adapters.changes.topics.remote_metadata import remote_metadata_warnings
+from ktui.adapters.cluster.topic_names import is_internal_name
+from ktui.adapters.common.formats import counted, name_brokers, plural
 
 _MAX_PLAN_PARTITIONS: Final = 100
 _MAX_NAMED: Final = 10

@@ -5,17 +5,17 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Collection
 
-from ktui._adapters.client.client import KafkaClient
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.common.errors import (
+from ktui.adapters.client.client import KafkaClient
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.common.errors import (
     AdapterError,
     ConnectError,
     NoResponseError,
     NothingToDoError,
 )
-from ktui._adapters.common.request_errors import kafka_error
-from ktui._adapters.polling.each_controller import is_node_responding
+from ktui.adapters.common.request_errors import kafka_error
+from ktui.adapters.polling.each_controller import is_node_responding
 
 
 async def require_live_leaders(client: KafkaClient, topic: str, leaders: Collection[int]) -> None:

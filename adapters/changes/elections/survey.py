@@ -8,23 +8,23 @@ from dataclasses import replace
 from functools import partial
 from typing import Final
 
-from ktui._adapters.changes.admin import AdminClient
-from ktui._adapters.changes.concurrent_reads import best_effort_each
-from ktui._adapters.changes.elections.forecast import Candidate, OfflinePartition
-from ktui._adapters.changes.optional_reads import UNKNOWN, best_effort, unknown_to_none
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.connections.link import Link
-from ktui._adapters.client.requests.replica_epochs import last_batch_epochs
-from ktui._adapters.client.requests.topic_partitions import ElrPartition, describe_topic_partitions
-from ktui._adapters.client.types import TopicDescription
-from ktui._adapters.cluster.model import Mode
-from ktui._adapters.cluster.partitions import Partition
-from ktui._adapters.common.errors import AdapterError, NotSupportedError, WrongClusterError
-from ktui._adapters.groups.coverage import read_coverage
-from ktui._adapters.groups.model import GroupType
-from ktui._adapters.groups.reading import GROUPS_PER_REQUEST, batches, fetch_group_offsets
-from ktui._adapters.groups.requests.list_groups import list_groups
-from ktui._frozen import frozen
+from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.changes.concurrent_reads import best_effort_each
+from ktui.adapters.changes.elections.forecast import Candidate, OfflinePartition
+from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort, unknown_to_none
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.requests.replica_epochs import last_batch_epochs
+from ktui.adapters.client.requests.topic_partitions import ElrPartition, describe_topic_partitions
+from ktui.adapters.client.types import TopicDescription
+from ktui.adapters.cluster.model import Mode
+from ktui.adapters.cluster.partitions import Partition
+from ktui.adapters.common.errors import AdapterError, NotSupportedError, WrongClusterError
+from ktui.adapters.groups.coverage import read_coverage
+from ktui.adapters.groups.model import GroupType
+from ktui.adapters.groups.reading import GROUPS_PER_REQUEST, batches, fetch_group_offsets
+from ktui.adapters.groups.requests.list_groups import list_groups
+from ktui.frozen import frozen
 
 _GROUP_SCAN_TIMEOUT_S: Final = 10.0
 _EPOCH_SEARCH_TIMEOUT_S: Final = 10.0

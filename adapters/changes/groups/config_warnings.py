@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Collection
 from typing import Final
 
-from ktui._adapters.changes.admin import AdminClient
-from ktui._adapters.changes.groups.coordinators import search_groups
-from ktui._adapters.changes.optional_reads import UNKNOWN, best_effort
-from ktui._adapters.groups.model import GroupType
+from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.changes.groups.coordinators import search_groups
+from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort
+from ktui.adapters.groups.model import GroupType
 
 _TYPES_BY_PREFIX: Final = {
     "consumer": GroupType.CONSUMER,

@@ -8,22 +8,22 @@ from difflib import get_close_matches
 from functools import partial
 from typing import Final, TypeVar
 
-from ktui._adapters.changes.admin import AdminClient
-from ktui._adapters.changes.concurrent_reads import best_effort_each
-from ktui._adapters.changes.optional_reads import UNKNOWN, best_effort
-from ktui._adapters.client.client import Send, before_change
-from ktui._adapters.client.connections.codec import ApiKey, supports
-from ktui._adapters.client.connections.link import Link
-from ktui._adapters.client.protocol.error_codes import (
+from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.changes.concurrent_reads import best_effort_each
+from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort
+from ktui.adapters.client.client import Send, before_change
+from ktui.adapters.client.connections.codec import ApiKey, supports
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.protocol.error_codes import (
     ErrorCode,
     describe_error_code,
     error_code_name,
     error_for_code,
 )
-from ktui._adapters.client.retries import MAY_FOLLOW_APPEND, error_codes_in
-from ktui._adapters.client.types import TopicPartition
-from ktui._adapters.cluster.topic_names import OFFSETS_TOPIC
-from ktui._adapters.common.errors import (
+from ktui.adapters.client.retries import MAY_FOLLOW_APPEND, error_codes_in
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.cluster.topic_names import OFFSETS_TOPIC
+from ktui.adapters.common.errors import (
     AdapterError,
     AuthorizationError,
     NotSupportedError,
@@ -31,16 +31,16 @@ from ktui._adapters.common.errors import (
     UnknownOutcomeError,
     WrongClusterError,
 )
-from ktui._adapters.common.formats import counted
-from ktui._adapters.common.request_errors import kafka_error
-from ktui._adapters.common.suggestions import STATUS
-from ktui._adapters.groups.coverage import read_coverage
-from ktui._adapters.groups.history.offsets_topic import OFFSETS
-from ktui._adapters.groups.model import GroupDescription, GroupListing, GroupType
-from ktui._adapters.groups.reading import GroupReport, read_groups
-from ktui._adapters.groups.requests.group_offsets import hidden_topics
-from ktui._adapters.groups.requests.list_groups import confirm_absence, list_groups
-from ktui._frozen import frozen
+from ktui.adapters.common.formats import counted
+from ktui.adapters.common.request_errors import kafka_error
+from ktui.adapters.common.suggestions import STATUS
+from ktui.adapters.groups.coverage import read_coverage
+from ktui.adapters.groups.history.offsets_topic import OFFSETS
+from ktui.adapters.groups.model import GroupDescription, GroupListing, GroupType
+from ktui.adapters.groups.reading import GroupReport, read_groups
+from ktui.adapters.groups.requests.group_offsets import hidden_topics
+from ktui.adapters.groups.requests.list_groups import confirm_absence, list_groups
+from ktui.frozen import frozen
 
 T = TypeVar("T")
 _NO_COORDINATOR: Final = -1

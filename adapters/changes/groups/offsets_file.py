@@ -13,10 +13,10 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import Final
 
-from ktui._adapters.client.types import TopicPartition
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.common.formats import counted
-from ktui._adapters.common.text_files import read_text
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.common.formats import counted
+from ktui.adapters.common.text_files import read_text
 
 GroupOffsets = dict[str, dict[TopicPartition, int]]
 _FIELDS: Final = ("group", "topic", "partition", "offset")

@@ -8,28 +8,28 @@ from dataclasses import field
 from functools import partial
 from typing import ClassVar, TypeVar
 
-from ktui._adapters.changes.admin import AdminClient
-from ktui._adapters.changes.change import Change, ChangeSubject, SubjectKind
-from ktui._adapters.changes.evidence import ChangeEvidence, Proof, acknowledged_evidence
-from ktui._adapters.changes.groups.coordinators import (
+from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.changes.change import Change, ChangeSubject, SubjectKind
+from ktui.adapters.changes.evidence import ChangeEvidence, Proof, acknowledged_evidence
+from ktui.adapters.changes.groups.coordinators import (
     CurrentGroup,
     change_group,
     fetch_group_or_new,
     format_group_partition,
 )
-from ktui._adapters.changes.operation import ApplyContext, Operation
-from ktui._adapters.changes.optional_reads import UNKNOWN, Unknown
-from ktui._adapters.changes.outdated_plans import outdated_plan_error
-from ktui._adapters.changes.plan import ChangePlan
-from ktui._adapters.changes.preconditions import Precondition
-from ktui._adapters.changes.refusals import refusal_error
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.connections.link import Link
-from ktui._adapters.client.requests.change_result import ChangeResult
-from ktui._adapters.client.types import TopicPartition
-from ktui._adapters.common.errors import RequestError
-from ktui._adapters.common.formats import counted
-from ktui._frozen import frozen
+from ktui.adapters.changes.operation import ApplyContext, Operation
+from ktui.adapters.changes.optional_reads import UNKNOWN, Unknown
+from ktui.adapters.changes.outdated_plans import outdated_plan_error
+from ktui.adapters.changes.plan import ChangePlan
+from ktui.adapters.changes.preconditions import Precondition
+from ktui.adapters.changes.refusals import refusal_error
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.requests.change_result import ChangeResult
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.common.errors import RequestError
+from ktui.adapters.common.formats import counted
+from ktui.frozen import frozen
 
 
 @frozen

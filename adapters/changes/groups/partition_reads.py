@@ -6,21 +6,21 @@ from collections.abc import Callable, Mapping
 from datetime import tzinfo
 from typing import Final
 
-from ktui._adapters.changes.admin import AdminClient
-from ktui._adapters.changes.concurrent_reads import best_effort_each
-from ktui._adapters.changes.groups.coordinators import format_group_partition
-from ktui._adapters.changes.optional_reads import UNKNOWN
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.client.reader import PartitionReader
-from ktui._adapters.client.types import TopicDescription, TopicPartition
-from ktui._adapters.common.decoded_text import RecordPart
-from ktui._adapters.common.masking import Masks
-from ktui._adapters.common.request_errors import kafka_error
-from ktui._adapters.parsing.timestamps import format_timestamp_ms
-from ktui._adapters.records.decoding.decoder import Decoder
-from ktui._adapters.records.keys import has_schema_prefix
-from ktui._adapters.records.reading.record_stream import RecordStream
-from ktui._adapters.records.record import Record
+from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.changes.concurrent_reads import best_effort_each
+from ktui.adapters.changes.groups.coordinators import format_group_partition
+from ktui.adapters.changes.optional_reads import UNKNOWN
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.reader import PartitionReader
+from ktui.adapters.client.types import TopicDescription, TopicPartition
+from ktui.adapters.common.decoded_text import RecordPart
+from ktui.adapters.common.masking import Masks
+from ktui.adapters.common.request_errors import kafka_error
+from ktui.adapters.parsing.timestamps import format_timestamp_ms
+from ktui.adapters.records.decoding.decoder import Decoder
+from ktui.adapters.records.keys import has_schema_prefix
+from ktui.adapters.records.reading.record_stream import RecordStream
+from ktui.adapters.records.record import Record
 
 _MAX_PREVIEWED_PARTITIONS: Final = 50
 _MAX_KEY_LENGTH: Final = 40

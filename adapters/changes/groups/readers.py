@@ -9,32 +9,32 @@ from dataclasses import field, replace
 from functools import partial
 from typing import Final
 
-from ktui._adapters.changes.admin import AdminClient
-from ktui._adapters.changes.groups.recent_commits import (
+from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.changes.groups.recent_commits import (
     format_commit_age,
     read_commit_age,
     unknown_commits_text,
 )
-from ktui._adapters.changes.operation import PlanContext
-from ktui._adapters.changes.optional_reads import UNKNOWN, Unknown, best_effort, unknown_to_none
-from ktui._adapters.changes.outdated_plans import outdated_plan_error
-from ktui._adapters.changes.preconditions import Precondition, Preconditions
-from ktui._adapters.changes.topics.offset_ranges import fetch_offset_ranges
-from ktui._adapters.changes.user_warnings import (
+from ktui.adapters.changes.operation import PlanContext
+from ktui.adapters.changes.optional_reads import UNKNOWN, Unknown, best_effort, unknown_to_none
+from ktui.adapters.changes.outdated_plans import outdated_plan_error
+from ktui.adapters.changes.preconditions import Precondition, Preconditions
+from ktui.adapters.changes.topics.offset_ranges import fetch_offset_ranges
+from ktui.adapters.changes.user_warnings import (
     record_deletion_warnings,
     search_users,
     topic_deletion_warnings,
 )
-from ktui._adapters.client.types import OffsetRange, TopicDescription
-from ktui._adapters.common.errors import AdapterError
-from ktui._adapters.common.formats import counted, first_few, plural
-from ktui._adapters.groups.model import Member
-from ktui._adapters.groups.reading import GroupReport
-from ktui._adapters.groups.uncommitted import may_hold_records
-from ktui._adapters.topic_users.groups import GroupScan
-from ktui._adapters.topic_users.model import Check
-from ktui._adapters.topic_users.search import UserSearch
-from ktui._frozen import frozen
+from ktui.adapters.client.types import OffsetRange, TopicDescription
+from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.common.formats import counted, first_few, plural
+from ktui.adapters.groups.model import Member
+from ktui.adapters.groups.reading import GroupReport
+from ktui.adapters.groups.uncommitted import may_hold_records
+from ktui.adapters.topic_users.groups import GroupScan
+from ktui.adapters.topic_users.model import Check
+from ktui.adapters.topic_users.search import UserSearch
+from ktui.frozen import frozen
 
 CONSUMED_BY: Final = "This topic is being consumed by"
 CONSUMERS_UNKNOWN: Final = "Cannot determine which groups are consuming this topic"

@@ -5,19 +5,19 @@ from __future__ import annotations
 from collections.abc import Collection
 from typing import Final
 
-from ktui._adapters.changes.admin import AdminClient
-from ktui._adapters.changes.groups.coordinators import CurrentGroup
-from ktui._adapters.changes.optional_reads import UNKNOWN, Unknown, best_effort, optional_timeout_s
-from ktui._adapters.changes.user_sources import user_sources
-from ktui._adapters.changes.user_warnings import gap_warnings
-from ktui._adapters.cluster.mirror_topics import MirrorLog
-from ktui._adapters.cluster.topic_names import OFFSETS_TOPIC
-from ktui._adapters.common.concurrency import gather_pair
-from ktui._adapters.groups.history.model import GroupLog
-from ktui._adapters.groups.history.recent import covers_recent_commits, read_recent_log, recent_commit_age
-from ktui._adapters.topic_users.mirrors import GroupCheckpoints
-from ktui._adapters.topic_users.model import Check
-from ktui._adapters.topic_users.search import UserSearch
+from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.changes.groups.coordinators import CurrentGroup
+from ktui.adapters.changes.optional_reads import UNKNOWN, Unknown, best_effort, optional_timeout_s
+from ktui.adapters.changes.user_sources import user_sources
+from ktui.adapters.changes.user_warnings import gap_warnings
+from ktui.adapters.cluster.mirror_topics import MirrorLog
+from ktui.adapters.cluster.topic_names import OFFSETS_TOPIC
+from ktui.adapters.common.concurrency import gather_pair
+from ktui.adapters.groups.history.model import GroupLog
+from ktui.adapters.groups.history.recent import covers_recent_commits, read_recent_log, recent_commit_age
+from ktui.adapters.topic_users.mirrors import GroupCheckpoints
+from ktui.adapters.topic_users.model import Check
+from ktui.adapters.topic_users.search import UserSearch
 
 _TIMEOUT_S: Final = 6.0
 

@@ -9,10 +9,10 @@ from datetime import UTC, tzinfo
 from enum import StrEnum
 from typing import Final
 
-from ktui._adapters.changes.groups.offsets_operation import OffsetsChange
-from ktui._adapters.client.types import TopicPartition
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.parsing.fields import (
+from ktui.adapters.changes.groups.offsets_operation import OffsetsChange
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.parsing.fields import (
     Field,
     FieldTimeContext,
     OneOf,
@@ -20,8 +20,8 @@ from ktui._adapters.parsing.fields import (
     parse_whole_number,
     parse_zoned_timestamp,
 )
-from ktui._adapters.parsing.timestamps import format_timestamp_ms
-from ktui._frozen import frozen
+from ktui.adapters.parsing.timestamps import format_timestamp_ms
+from ktui.frozen import frozen
 
 _SEPARATOR: Final = re.compile(r"[\s,;]")
 """Characters that no topic name contains, and which suggest that the user meant several topics."""

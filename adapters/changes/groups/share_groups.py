@@ -10,23 +10,23 @@ from collections.abc import Iterable, Iterator, Mapping
 from functools import partial
 from typing import NamedTuple
 
-from ktui._adapters.changes.admin import AdminClient
-from ktui._adapters.changes.groups.coordinators import (
+from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.changes.groups.coordinators import (
     CurrentGroup,
     format_group_partition,
     read_from_coordinator,
 )
-from ktui._adapters.changes.optional_reads import UNKNOWN, best_effort
-from ktui._adapters.client.client import all_values
-from ktui._adapters.client.connections.link import Link
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.client.types import TopicPartition
-from ktui._adapters.common.errors import RequestError
-from ktui._adapters.common.formats import first_few
-from ktui._adapters.common.request_errors import kafka_error
-from ktui._adapters.groups.model import GroupType
-from ktui._adapters.groups.requests.group_offsets import CommittedOffsets, fetch_share_offsets
-from ktui._adapters.groups.requests.share_offsets import list_share_partitions
+from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort
+from ktui.adapters.client.client import all_values
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.common.errors import RequestError
+from ktui.adapters.common.formats import first_few
+from ktui.adapters.common.request_errors import kafka_error
+from ktui.adapters.groups.model import GroupType
+from ktui.adapters.groups.requests.group_offsets import CommittedOffsets, fetch_share_offsets
+from ktui.adapters.groups.requests.share_offsets import list_share_partitions
 
 
 class SharePositions(NamedTuple):

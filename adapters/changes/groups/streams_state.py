@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from typing import Final
 
-from ktui._adapters.changes.admin import AdminClient
-from ktui._adapters.changes.groups.coordinators import CurrentGroup
-from ktui._adapters.changes.optional_reads import UNKNOWN, best_effort
-from ktui._adapters.changes.user_sources import user_sources
-from ktui._adapters.common.formats import first_few
-from ktui._adapters.topic_users.streams import find_state_topics
+from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.changes.groups.coordinators import CurrentGroup
+from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort
+from ktui.adapters.changes.user_sources import user_sources
+from ktui.adapters.common.formats import first_few
+from ktui.adapters.topic_users.streams import find_state_topics
 
 _MAX_NAMES: Final = 2
 

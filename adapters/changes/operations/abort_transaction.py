@@ -11,8 +11,8 @@ from dataclasses import replace
 from functools import partial
 from typing import Final
 
-from ktui._adapters.changes.admin import AdminClient
-from ktui._adapters.changes.change import (
+from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.changes.change import (
     CLUSTER_RESOURCE,
     Change,
     ChangeSubject,
@@ -22,44 +22,44 @@ from ktui._adapters.changes.change import (
     ResourcePermission,
     SubjectKind,
 )
-from ktui._adapters.changes.evidence import ChangeEvidence, Proof
-from ktui._adapters.changes.guard import GuardName
-from ktui._adapters.changes.operation import ApplyContext, Operation, PlanContext
-from ktui._adapters.changes.optional_reads import UNKNOWN, best_effort, unknown_to_none
-from ktui._adapters.changes.plan import ChangePlan, PlanDraft
-from ktui._adapters.changes.preconditions import Precondition, Preconditions
-from ktui._adapters.changes.refusals import refusal_error
-from ktui._adapters.changes.topic_checks import require_topic, same_topic
-from ktui._adapters.client.client import all_values
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.connections.link import Link
-from ktui._adapters.client.leaders import LeaderMap
-from ktui._adapters.client.protocol.acl_operation import AclOperation
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.client.requests.change_result import ChangeResult
-from ktui._adapters.client.requests.describe_producers import ActiveProducer
-from ktui._adapters.client.requests.transactions import Transaction
-from ktui._adapters.client.requests.write_txn_markers import accepts_alter_permission, write_abort_marker
-from ktui._adapters.client.retries import NO_RETRY
-from ktui._adapters.client.types import TopicDescription, TopicPartition
-from ktui._adapters.cluster.topic_names import OFFSETS_TOPIC
-from ktui._adapters.common.errors import (
+from ktui.adapters.changes.evidence import ChangeEvidence, Proof
+from ktui.adapters.changes.guard import GuardName
+from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
+from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort, unknown_to_none
+from ktui.adapters.changes.plan import ChangePlan, PlanDraft
+from ktui.adapters.changes.preconditions import Precondition, Preconditions
+from ktui.adapters.changes.refusals import refusal_error
+from ktui.adapters.changes.topic_checks import require_topic, same_topic
+from ktui.adapters.client.client import all_values
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.leaders import LeaderMap
+from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.requests.change_result import ChangeResult
+from ktui.adapters.client.requests.describe_producers import ActiveProducer
+from ktui.adapters.client.requests.transactions import Transaction
+from ktui.adapters.client.requests.write_txn_markers import accepts_alter_permission, write_abort_marker
+from ktui.adapters.client.retries import NO_RETRY
+from ktui.adapters.client.types import TopicDescription, TopicPartition
+from ktui.adapters.cluster.topic_names import OFFSETS_TOPIC
+from ktui.adapters.common.errors import (
     AdapterError,
     AuthorizationError,
     GuardError,
     RequestError,
     WrongClusterError,
 )
-from ktui._adapters.common.formats import counted
-from ktui._adapters.common.request_errors import kafka_error
-from ktui._adapters.common.shell_words import Positional
-from ktui._adapters.common.suggestions import suggest
-from ktui._adapters.parsing.fields import Field, parse_whole_number
-from ktui._adapters.transactions.diagnosis import PartitionProducer, describe_leader_producers, diagnose
-from ktui._adapters.transactions.examination import coordinator_links
-from ktui._adapters.transactions.stable_offsets import read_offsets
-from ktui._adapters.transactions.verdict import ONGOING, TransactionStatus, TransactionVerdict
-from ktui._frozen import frozen
+from ktui.adapters.common.formats import counted
+from ktui.adapters.common.request_errors import kafka_error
+from ktui.adapters.common.shell_words import Positional
+from ktui.adapters.common.suggestions import suggest
+from ktui.adapters.parsing.fields import Field, parse_whole_number
+from ktui.adapters.transactions.diagnosis import PartitionProducer, describe_leader_producers, diagnose
+from ktui.adapters.transactions.examination import coordinator_links
+from ktui.adapters.transactions.stable_offsets import read_offsets
+from ktui.adapters.transactions.verdict import ONGOING, TransactionStatus, TransactionVerdict
+from ktui.frozen import frozen
 
 _READ_TOPIC: Final = PermissionTemplate(AclOperation.READ, SubjectKind.TOPIC)
 _MAY_FOLLOW_APPEND: Final = frozenset({

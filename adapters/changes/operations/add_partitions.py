@@ -9,8 +9,8 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
 from functools import partial
 
-from ktui._adapters.changes.admin import AdminClient
-from ktui._adapters.changes.change import (
+from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.changes.change import (
     YES,
     Change,
     ChangeSubject,
@@ -18,38 +18,38 @@ from ktui._adapters.changes.change import (
     PermissionTemplate,
     SubjectKind,
 )
-from ktui._adapters.changes.evidence import ChangeEvidence
-from ktui._adapters.changes.guard import GuardName, GuardRefusal
-from ktui._adapters.changes.operation import SERVER_TIMEOUT_FRACTION, ApplyContext, Operation, PlanContext
-from ktui._adapters.changes.optional_reads import UNKNOWN, unknown_to_none
-from ktui._adapters.changes.plan import ChangePlan, PlanDraft, TopicImpact
-from ktui._adapters.changes.preconditions import Precondition, Preconditions
-from ktui._adapters.changes.reassignments.moving_topic import read_reassignments
-from ktui._adapters.changes.refusals import refusal_error
-from ktui._adapters.changes.topic_checks import require_topic, same_topic
-from ktui._adapters.changes.topic_spec import MAX_INT32, format_assignment, parse_assignment_field
-from ktui._adapters.changes.topics.remote_metadata import (
+from ktui.adapters.changes.evidence import ChangeEvidence
+from ktui.adapters.changes.guard import GuardName, GuardRefusal
+from ktui.adapters.changes.operation import SERVER_TIMEOUT_FRACTION, ApplyContext, Operation, PlanContext
+from ktui.adapters.changes.optional_reads import UNKNOWN, unknown_to_none
+from ktui.adapters.changes.plan import ChangePlan, PlanDraft, TopicImpact
+from ktui.adapters.changes.preconditions import Precondition, Preconditions
+from ktui.adapters.changes.reassignments.moving_topic import read_reassignments
+from ktui.adapters.changes.refusals import refusal_error
+from ktui.adapters.changes.topic_checks import require_topic, same_topic
+from ktui.adapters.changes.topic_spec import MAX_INT32, format_assignment, parse_assignment_field
+from ktui.adapters.changes.topics.remote_metadata import (
     OVERRIDE,
     remote_metadata_refusals,
     remote_metadata_warnings,
 )
-from ktui._adapters.changes.user_warnings import read_partition_warnings
-from ktui._adapters.changes.validate_only import require_validation
-from ktui._adapters.changes.waiting import wait_for_creation
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.connections.link import Link
-from ktui._adapters.client.protocol.acl_operation import AclOperation
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.client.requests.change_result import ChangeResult
-from ktui._adapters.client.requests.create_partitions import create_partitions
-from ktui._adapters.client.types import TopicDescription
-from ktui._adapters.cluster.model import ClusterSnapshot, Mode
-from ktui._adapters.common.errors import ConfigError, NothingToDoError, RequestError
-from ktui._adapters.common.formats import counted
-from ktui._adapters.common.request_errors import kafka_error
-from ktui._adapters.common.shell_words import Positional
-from ktui._adapters.parsing.fields import Field, Values, parse_whole_number
-from ktui._frozen import frozen
+from ktui.adapters.changes.user_warnings import read_partition_warnings
+from ktui.adapters.changes.validate_only import require_validation
+from ktui.adapters.changes.waiting import wait_for_creation
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.requests.change_result import ChangeResult
+from ktui.adapters.client.requests.create_partitions import create_partitions
+from ktui.adapters.client.types import TopicDescription
+from ktui.adapters.cluster.model import ClusterSnapshot, Mode
+from ktui.adapters.common.errors import ConfigError, NothingToDoError, RequestError
+from ktui.adapters.common.formats import counted
+from ktui.adapters.common.request_errors import kafka_error
+from ktui.adapters.common.shell_words import Positional
+from ktui.adapters.parsing.fields import Field, Values, parse_whole_number
+from ktui.frozen import frozen
 
 _KEY_MAPPING_WARNING = (
     "Adding partitions changes which partition many keys map to. This breaks per-key ordering and any joins "

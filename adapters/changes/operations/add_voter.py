@@ -6,31 +6,31 @@ from collections.abc import Iterator, Mapping
 from dataclasses import replace
 from functools import partial
 
-from ktui._adapters.changes.change import YES, DocumentedChange, PermissionTemplate, SubjectKind
-from ktui._adapters.changes.evidence import ChangeEvidence
-from ktui._adapters.changes.operation import SERVER_TIMEOUT_FRACTION, ApplyContext, PlanContext
-from ktui._adapters.changes.plan import ChangePlan, PlanDraft
-from ktui._adapters.changes.quorum.listeners import format_listeners, look_up_listeners, parse_listener
-from ktui._adapters.changes.quorum.voter_operation import (
+from ktui.adapters.changes.change import YES, DocumentedChange, PermissionTemplate, SubjectKind
+from ktui.adapters.changes.evidence import ChangeEvidence
+from ktui.adapters.changes.operation import SERVER_TIMEOUT_FRACTION, ApplyContext, PlanContext
+from ktui.adapters.changes.plan import ChangePlan, PlanDraft
+from ktui.adapters.changes.quorum.listeners import format_listeners, look_up_listeners, parse_listener
+from ktui.adapters.changes.quorum.voter_operation import (
     CONTROLLER_FIELD,
     VoterChange,
     VoterOperation,
     parse_directory_id,
 )
-from ktui._adapters.changes.quorum.voter_set import QuorumState, VoterSet, comparison_lines, format_ids
-from ktui._adapters.changes.shell import format_ktui_command
-from ktui._adapters.client.protocol.acl_operation import AclOperation
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.client.requests.raft_voters import add_raft_voter
-from ktui._adapters.cluster.model import QuorumReplica
-from ktui._adapters.cluster.problems.quorum_lag import is_caught_up
-from ktui._adapters.cluster.problems.quorum_replicas import replacement_of, replicas_of
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.errors import NothingToDoError
-from ktui._adapters.common.formats import plural
-from ktui._adapters.common.suggestions import suggest
-from ktui._adapters.parsing.fields import Field
-from ktui._frozen import frozen
+from ktui.adapters.changes.quorum.voter_set import QuorumState, VoterSet, comparison_lines, format_ids
+from ktui.adapters.changes.shell import format_ktui_command
+from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.requests.raft_voters import add_raft_voter
+from ktui.adapters.cluster.model import QuorumReplica
+from ktui.adapters.cluster.problems.quorum_lag import is_caught_up
+from ktui.adapters.cluster.problems.quorum_replicas import replacement_of, replicas_of
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import NothingToDoError
+from ktui.adapters.common.formats import plural
+from ktui.adapters.common.suggestions import suggest
+from ktui.adapters.parsing.fields import Field
+from ktui.frozen import frozen
 
 
 @frozen

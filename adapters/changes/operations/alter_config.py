@@ -9,8 +9,8 @@ from dataclasses import field, replace
 from decimal import Decimal
 from functools import partial
 
-from ktui._adapters.changes.admin import AdminClient
-from ktui._adapters.changes.change import (
+from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.changes.change import (
     PROMPTED_YES,
     YES,
     Change,
@@ -22,28 +22,28 @@ from ktui._adapters.changes.change import (
     ResourcePermission,
     SubjectKind,
 )
-from ktui._adapters.changes.disputes import still_undisputed
-from ktui._adapters.changes.elections.config_effects import (
+from ktui.adapters.changes.disputes import still_undisputed
+from ktui.adapters.changes.elections.config_effects import (
     IGNORE_ELR,
     check_min_isr_write,
     rejected_write_warnings,
     unclean_election_warnings,
 )
-from ktui._adapters.changes.evidence import ChangeEvidence, Proof, acknowledged_evidence
-from ktui._adapters.changes.groups.config_warnings import group_config_warnings
-from ktui._adapters.changes.inherited_configs import BUILT_IN_DEFAULTS, read_inherited
-from ktui._adapters.changes.inheritors import inheritor_warnings
-from ktui._adapters.changes.operation import ApplyContext, Operation, PlanContext
-from ktui._adapters.changes.optional_reads import UNKNOWN, best_effort, unknown_to_none
-from ktui._adapters.changes.outdated_plans import outdated_plan_error
-from ktui._adapters.changes.plan import ChangePlan, PlanDraft, TopicImpact
-from ktui._adapters.changes.preconditions import Precondition, Preconditions, safeguard, unreadable_error
-from ktui._adapters.changes.reassignments.throttle import RATE_CONFIGS
-from ktui._adapters.changes.refusals import broker_message_suffix, refusal_error
-from ktui._adapters.changes.topic_checks import require_topic, same_topic
-from ktui._adapters.changes.topics.config_risks import REMOTE_STORAGE, ConfigWarning, config_warnings
-from ktui._adapters.changes.topics.config_warnings import format_risks
-from ktui._adapters.changes.topics.configs import (
+from ktui.adapters.changes.evidence import ChangeEvidence, Proof, acknowledged_evidence
+from ktui.adapters.changes.groups.config_warnings import group_config_warnings
+from ktui.adapters.changes.inherited_configs import BUILT_IN_DEFAULTS, read_inherited
+from ktui.adapters.changes.inheritors import inheritor_warnings
+from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
+from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort, unknown_to_none
+from ktui.adapters.changes.outdated_plans import outdated_plan_error
+from ktui.adapters.changes.plan import ChangePlan, PlanDraft, TopicImpact
+from ktui.adapters.changes.preconditions import Precondition, Preconditions, safeguard, unreadable_error
+from ktui.adapters.changes.reassignments.throttle import RATE_CONFIGS
+from ktui.adapters.changes.refusals import broker_message_suffix, refusal_error
+from ktui.adapters.changes.topic_checks import require_topic, same_topic
+from ktui.adapters.changes.topics.config_risks import REMOTE_STORAGE, ConfigWarning, config_warnings
+from ktui.adapters.changes.topics.config_warnings import format_risks
+from ktui.adapters.changes.topics.configs import (
     ALL_BROKERS,
     ConfigOwner,
     format_config_with_source,
@@ -52,26 +52,26 @@ from ktui._adapters.changes.topics.configs import (
     normalize_config_value,
     read_configs,
 )
-from ktui._adapters.changes.topics.down_broker import alter_on_controllers
-from ktui._adapters.changes.topics.remote_metadata import remote_metadata_warnings
-from ktui._adapters.changes.topics.warnings import min_isr_warning
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.connections.link import Link
-from ktui._adapters.client.protocol.acl_operation import AclOperation
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.client.requests.alter_configs import ConfigStep, alter_configs
-from ktui._adapters.client.requests.change_result import ChangeResult
-from ktui._adapters.client.requests.config_values import ConfigResourceType, ConfigSource, ConfigValue
-from ktui._adapters.client.requests.topic_defaults import effective_values, topic_defaults
-from ktui._adapters.cluster.min_isr import min_isr_strictness
-from ktui._adapters.cluster.model import Mode
-from ktui._adapters.cluster.topic_names import REMOTE_METADATA_TOPIC
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.errors import ConfigError, RequestError
-from ktui._adapters.common.formats import plural
-from ktui._adapters.common.request_errors import kafka_error
-from ktui._adapters.common.suggestions import suggest
-from ktui._frozen import frozen
+from ktui.adapters.changes.topics.down_broker import alter_on_controllers
+from ktui.adapters.changes.topics.remote_metadata import remote_metadata_warnings
+from ktui.adapters.changes.topics.warnings import min_isr_warning
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.requests.alter_configs import ConfigStep, alter_configs
+from ktui.adapters.client.requests.change_result import ChangeResult
+from ktui.adapters.client.requests.config_values import ConfigResourceType, ConfigSource, ConfigValue
+from ktui.adapters.client.requests.topic_defaults import effective_values, topic_defaults
+from ktui.adapters.cluster.min_isr import min_isr_strictness
+from ktui.adapters.cluster.model import Mode
+from ktui.adapters.cluster.topic_names import REMOTE_METADATA_TOPIC
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import ConfigError, RequestError
+from ktui.adapters.common.formats import plural
+from ktui.adapters.common.request_errors import kafka_error
+from ktui.adapters.common.suggestions import suggest
+from ktui.frozen import frozen
 
 _MIN_ISR = "min.insync.replicas"
 _UNCLEAN = "unclean.leader.election.enable"

@@ -5,8 +5,8 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Iterator, Mapping, Sequence
 
-from ktui._adapters.changes.admin import AdminClient
-from ktui._adapters.changes.change import (
+from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.changes.change import (
     PROMPTED_YES,
     YES,
     Change,
@@ -14,10 +14,10 @@ from ktui._adapters.changes.change import (
     Confirmation,
     DocumentedChange,
 )
-from ktui._adapters.changes.elections.config_effects import IGNORE_ELR
-from ktui._adapters.changes.evidence import ChangeEvidence, with_message
-from ktui._adapters.changes.operation import ApplyContext, Operation, PlanContext
-from ktui._adapters.changes.operations.alter_config import (
+from ktui.adapters.changes.elections.config_effects import IGNORE_ELR
+from ktui.adapters.changes.evidence import ChangeEvidence, with_message
+from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
+from ktui.adapters.changes.operations.alter_config import (
     UNDO_CAUTION,
     AlterConfig,
     AlterConfigOperation,
@@ -29,20 +29,20 @@ from ktui._adapters.changes.operations.alter_config import (
     describe_config_change,
     plan_with_undo,
 )
-from ktui._adapters.changes.plan import ChangePlan, PlanDraft, TopicImpact
-from ktui._adapters.changes.preconditions import Preconditions
-from ktui._adapters.changes.shell import format_ktui_command
-from ktui._adapters.changes.topic_spec import parse_configs
-from ktui._adapters.changes.topics.bulk import MAX_BULK_TOPICS, merged_warnings
-from ktui._adapters.changes.topics.configs import SETTING_FIELDS, ConfigOwner, config_owners_from_field
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.client.connections.link import Link
-from ktui._adapters.client.requests.alter_configs import alter_configs
-from ktui._adapters.client.requests.change_result import ChangeResult
-from ktui._adapters.client.requests.config_values import ConfigResourceType
-from ktui._adapters.common.errors import ConfigError, RequestError
-from ktui._adapters.parsing.fields import Values
-from ktui._frozen import frozen
+from ktui.adapters.changes.plan import ChangePlan, PlanDraft, TopicImpact
+from ktui.adapters.changes.preconditions import Preconditions
+from ktui.adapters.changes.shell import format_ktui_command
+from ktui.adapters.changes.topic_spec import parse_configs
+from ktui.adapters.changes.topics.bulk import MAX_BULK_TOPICS, merged_warnings
+from ktui.adapters.changes.topics.configs import SETTING_FIELDS, ConfigOwner, config_owners_from_field
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.requests.alter_configs import alter_configs
+from ktui.adapters.client.requests.change_result import ChangeResult
+from ktui.adapters.client.requests.config_values import ConfigResourceType
+from ktui.adapters.common.errors import ConfigError, RequestError
+from ktui.adapters.parsing.fields import Values
+from ktui.frozen import frozen
 
 _SINGLE_OPERATION = AlterConfigOperation()
 

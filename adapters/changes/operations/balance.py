@@ -11,14 +11,14 @@ import threading
 from collections.abc import Callable, Collection, Iterator, Mapping
 from dataclasses import asdict, field, replace
 
-from ktui._adapters.changes.admin import AdminClient
-from ktui._adapters.changes.change import Change, DocumentedChange
-from ktui._adapters.changes.evidence import ChangeEvidence
-from ktui._adapters.changes.guard import ChangeGuard, GuardName, GuardRefusal
-from ktui._adapters.changes.operation import ApplyContext, PlanContext
-from ktui._adapters.changes.plan import ChangePlan, PlanDraft
-from ktui._adapters.changes.preconditions import Findings, Precondition, Preconditions, safeguard
-from ktui._adapters.changes.reassignments.balance_operation import (
+from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.changes.change import Change, DocumentedChange
+from ktui.adapters.changes.evidence import ChangeEvidence
+from ktui.adapters.changes.guard import ChangeGuard, GuardName, GuardRefusal
+from ktui.adapters.changes.operation import ApplyContext, PlanContext
+from ktui.adapters.changes.plan import ChangePlan, PlanDraft
+from ktui.adapters.changes.preconditions import Findings, Precondition, Preconditions, safeguard
+from ktui.adapters.changes.reassignments.balance_operation import (
     BALANCE_PERMISSIONS,
     UNDO,
     BalanceOperation,
@@ -29,25 +29,25 @@ from ktui._adapters.changes.reassignments.balance_operation import (
     pace_facts,
     pace_warnings,
 )
-from ktui._adapters.changes.reassignments.balance_request import (
+from ktui.adapters.changes.reassignments.balance_request import (
     DEFAULT_SETTINGS,
     GOAL_FIELDS,
     PACE_FIELDS,
     RequestedSettings,
     settings_args,
 )
-from ktui._adapters.changes.reassignments.batched.journal import BatchSettings, MoveJournal
-from ktui._adapters.changes.reassignments.batched.journal_file import find_journal, unfinished_run_error
-from ktui._adapters.changes.reassignments.batched.runner import run_moves
-from ktui._adapters.changes.reassignments.current_replicas import check_replicas_unchanged
-from ktui._adapters.changes.reassignments.layout import read_layout
-from ktui._adapters.cluster.model import ClusterSnapshot
-from ktui._adapters.common import daemon_thread
-from ktui._adapters.common.errors import NothingToDoError
-from ktui._adapters.parsing.fields import Values
-from ktui._adapters.placement.balance import plan_balance
-from ktui._adapters.placement.model import BalanceGoal, Move, PlacementPlan
-from ktui._frozen import frozen
+from ktui.adapters.changes.reassignments.batched.journal import BatchSettings, MoveJournal
+from ktui.adapters.changes.reassignments.batched.journal_file import find_journal, unfinished_run_error
+from ktui.adapters.changes.reassignments.batched.runner import run_moves
+from ktui.adapters.changes.reassignments.current_replicas import check_replicas_unchanged
+from ktui.adapters.changes.reassignments.layout import read_layout
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.common import daemon_thread
+from ktui.adapters.common.errors import NothingToDoError
+from ktui.adapters.parsing.fields import Values
+from ktui.adapters.placement.balance import plan_balance
+from ktui.adapters.placement.model import BalanceGoal, Move, PlacementPlan
+from ktui.frozen import frozen
 
 
 @frozen

@@ -4,22 +4,22 @@ from __future__ import annotations
 
 from collections.abc import Collection, Mapping
 
-from ktui._adapters.changes.change import Change, DocumentedChange, PermissionRequirement
-from ktui._adapters.changes.evidence import ChangeEvidence
-from ktui._adapters.changes.operation import ApplyContext, PlanContext
-from ktui._adapters.changes.plan import ChangePlan, PlanDraft
-from ktui._adapters.changes.reassignments.balance_operation import (
+from ktui.adapters.changes.change import Change, DocumentedChange, PermissionRequirement
+from ktui.adapters.changes.evidence import ChangeEvidence
+from ktui.adapters.changes.operation import ApplyContext, PlanContext
+from ktui.adapters.changes.plan import ChangePlan, PlanDraft
+from ktui.adapters.changes.reassignments.balance_operation import (
     BALANCE_PERMISSIONS,
     UNTHROTTLED_PERMISSIONS,
     BalanceOperation,
     audit_parameters,
     require_journal,
 )
-from ktui._adapters.changes.reassignments.batched.abandon import abandon_moves
-from ktui._adapters.changes.reassignments.batched.journal import MoveJournal
-from ktui._adapters.common.formats import counted
-from ktui._adapters.placement.model import Move
-from ktui._frozen import frozen
+from ktui.adapters.changes.reassignments.batched.abandon import abandon_moves
+from ktui.adapters.changes.reassignments.batched.journal import MoveJournal
+from ktui.adapters.common.formats import counted
+from ktui.adapters.placement.model import Move
+from ktui.frozen import frozen
 
 
 @frozen

@@ -6,8 +6,8 @@ from collections.abc import Collection, Iterator, Mapping
 from dataclasses import field, replace
 from functools import partial
 
-from ktui._adapters.changes.admin import AdminClient
-from ktui._adapters.changes.change import (
+from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.changes.change import (
     YES,
     Change,
     ChangeSubject,
@@ -15,42 +15,42 @@ from ktui._adapters.changes.change import (
     PermissionTemplate,
     SubjectKind,
 )
-from ktui._adapters.changes.evidence import ChangeEvidence
-from ktui._adapters.changes.operation import SERVER_TIMEOUT_FRACTION, ApplyContext, Operation, PlanContext
-from ktui._adapters.changes.operations.elect_leaders import (
+from ktui.adapters.changes.evidence import ChangeEvidence
+from ktui.adapters.changes.operation import SERVER_TIMEOUT_FRACTION, ApplyContext, Operation, PlanContext
+from ktui.adapters.changes.operations.elect_leaders import (
     PARTITIONS,
     PartitionsToElect,
     describe_partitions,
     partition_args,
 )
-from ktui._adapters.changes.optional_reads import UNKNOWN, Unknown, best_effort, unknown_to_none
-from ktui._adapters.changes.plan import ChangePlan, PlanDraft
-from ktui._adapters.changes.preconditions import Preconditions, safeguard
-from ktui._adapters.changes.reassignments.batched.unclean_cancellation import (
+from ktui.adapters.changes.optional_reads import UNKNOWN, Unknown, best_effort, unknown_to_none
+from ktui.adapters.changes.plan import ChangePlan, PlanDraft
+from ktui.adapters.changes.preconditions import Preconditions, safeguard
+from ktui.adapters.changes.reassignments.batched.unclean_cancellation import (
     ALLOW_UNCLEAN,
     check_cancellation,
 )
-from ktui._adapters.changes.reassignments.batched.verdicts import name_partitions
-from ktui._adapters.changes.reassignments.move_throttle import involved_brokers
-from ktui._adapters.changes.reassignments.progress import fetch_reassignments
-from ktui._adapters.changes.reassignments.throttle import (
+from ktui.adapters.changes.reassignments.batched.verdicts import name_partitions
+from ktui.adapters.changes.reassignments.move_throttle import involved_brokers
+from ktui.adapters.changes.reassignments.progress import fetch_reassignments
+from ktui.adapters.changes.reassignments.throttle import (
     CLEAR_THROTTLE_COMMAND,
     ThrottleStatus,
     fetch_throttle_status,
 )
-from ktui._adapters.changes.topics.warnings import brokers_with_verb
-from ktui._adapters.client.protocol.acl_operation import AclOperation
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.client.requests.alter_reassignments import alter_reassignments
-from ktui._adapters.client.requests.change_result import ChangeResult
-from ktui._adapters.client.requests.reassignments import Reassignment
-from ktui._adapters.client.types import TopicPartition
-from ktui._adapters.cluster.partitions import Partition
-from ktui._adapters.common.errors import ConfigError, NothingToDoError, RequestError
-from ktui._adapters.common.formats import counted, ids
-from ktui._adapters.parsing.fields import Field, Values
-from ktui._adapters.placement.model import Replicas
-from ktui._frozen import frozen
+from ktui.adapters.changes.topics.warnings import brokers_with_verb
+from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.requests.alter_reassignments import alter_reassignments
+from ktui.adapters.client.requests.change_result import ChangeResult
+from ktui.adapters.client.requests.reassignments import Reassignment
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.cluster.partitions import Partition
+from ktui.adapters.common.errors import ConfigError, NothingToDoError, RequestError
+from ktui.adapters.common.formats import counted, ids
+from ktui.adapters.parsing.fields import Field, Values
+from ktui.adapters.placement.model import Replicas
+from ktui.frozen import frozen
 
 _UNKNOWN_OUTCOME_MESSAGE = (
     "The reassignments are no longer running, but it is unknown whether they completed or were cancelled."

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from functools import partial
 
-from ktui._adapters.changes.admin import AdminClient
-from ktui._adapters.changes.change import (
+from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.changes.change import (
     YES,
     Change,
     ChangeSubject,
@@ -14,23 +14,23 @@ from ktui._adapters.changes.change import (
     PermissionTemplate,
     SubjectKind,
 )
-from ktui._adapters.changes.evidence import ChangeEvidence, Proof
-from ktui._adapters.changes.operation import ApplyContext, Operation, PlanContext
-from ktui._adapters.changes.optional_reads import UNKNOWN, best_effort
-from ktui._adapters.changes.plan import ChangePlan, PlanDraft
-from ktui._adapters.changes.reassignments.batched.journal_file import unfinished_run_notes
-from ktui._adapters.changes.reassignments.progress import fetch_reassignments
-from ktui._adapters.changes.reassignments.throttle import (
+from ktui.adapters.changes.evidence import ChangeEvidence, Proof
+from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
+from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort
+from ktui.adapters.changes.plan import ChangePlan, PlanDraft
+from ktui.adapters.changes.reassignments.batched.journal_file import unfinished_run_notes
+from ktui.adapters.changes.reassignments.progress import fetch_reassignments
+from ktui.adapters.changes.reassignments.throttle import (
     ThrottleStatus,
     clear_throttles,
     fetch_throttle_status,
 )
-from ktui._adapters.changes.topics.configs import ConfigOwner
-from ktui._adapters.client.protocol.acl_operation import AclOperation
-from ktui._adapters.common.errors import ConnectionLostError, NoResponseError, NothingToDoError, ProtocolError
-from ktui._adapters.common.formats import counted
-from ktui._adapters.common.request_errors import PreconditionError
-from ktui._frozen import frozen
+from ktui.adapters.changes.topics.configs import ConfigOwner
+from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.common.errors import ConnectionLostError, NoResponseError, NothingToDoError, ProtocolError
+from ktui.adapters.common.formats import counted
+from ktui.adapters.common.request_errors import PreconditionError
+from ktui.frozen import frozen
 
 
 @frozen

@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Sequence
 
-from ktui._adapters.acls.hosts import supports_cidr
-from ktui._adapters.acls.model import ANY_HOST, AclEntry
-from ktui._adapters.acls.requests.acls import create_acls
-from ktui._adapters.changes.acls.acl_fields import acl_command_args
-from ktui._adapters.changes.acls.acl_operation import AclChange, AclChangeOperation
-from ktui._adapters.changes.acls.broker_access import broker_access_warnings
-from ktui._adapters.changes.acls.entries import (
+from ktui.adapters.acls.hosts import supports_cidr
+from ktui.adapters.acls.model import ANY_HOST, AclEntry
+from ktui.adapters.acls.requests.acls import create_acls
+from ktui.adapters.changes.acls.acl_fields import acl_command_args
+from ktui.adapters.changes.acls.acl_operation import AclChange, AclChangeOperation
+from ktui.adapters.changes.acls.broker_access import broker_access_warnings
+from ktui.adapters.changes.acls.entries import (
     acl_diff_lines,
     denial_warnings,
     distinct_principals,
@@ -18,21 +18,21 @@ from ktui._adapters.changes.acls.entries import (
     kafka_acl_args,
     uncovered_resources,
 )
-from ktui._adapters.changes.acls.ineffective_acls import ineffective_acl_warnings
-from ktui._adapters.changes.admin import AdminClient
-from ktui._adapters.changes.change import YES, DocumentedChange, PermissionTemplate, SubjectKind
-from ktui._adapters.changes.operation import PlanContext
-from ktui._adapters.changes.optional_reads import UNKNOWN, best_effort
-from ktui._adapters.changes.plan import PlanDraft
-from ktui._adapters.changes.shell import format_ktui_command
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.connections.link import Link
-from ktui._adapters.client.protocol.acl_operation import AclOperation
-from ktui._adapters.client.requests.api_versions import METADATA_VERSION, api_versions
-from ktui._adapters.common.errors import NothingToDoError
-from ktui._adapters.common.formats import counted
-from ktui._adapters.polling.releases import infer_release, metadata_version_text
-from ktui._frozen import frozen
+from ktui.adapters.changes.acls.ineffective_acls import ineffective_acl_warnings
+from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.changes.change import YES, DocumentedChange, PermissionTemplate, SubjectKind
+from ktui.adapters.changes.operation import PlanContext
+from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort
+from ktui.adapters.changes.plan import PlanDraft
+from ktui.adapters.changes.shell import format_ktui_command
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.client.requests.api_versions import METADATA_VERSION, api_versions
+from ktui.adapters.common.errors import NothingToDoError
+from ktui.adapters.common.formats import counted
+from ktui.adapters.polling.releases import infer_release, metadata_version_text
+from ktui.frozen import frozen
 
 
 @frozen

@@ -6,25 +6,25 @@ from collections.abc import Mapping
 from dataclasses import replace
 from typing import Any
 
-from ktui._adapters.changes.change import YES, DocumentedChange
-from ktui._adapters.changes.connectors.config_checks import connector_config_proof, validate_connector_config
-from ktui._adapters.changes.connectors.connector_operation import (
+from ktui.adapters.changes.change import YES, DocumentedChange
+from ktui.adapters.changes.connectors.config_checks import connector_config_proof, validate_connector_config
+from ktui.adapters.changes.connectors.connector_operation import (
     CONNECTOR,
     ConnectorChange,
     check_worker_cluster,
 )
-from ktui._adapters.changes.connectors.running_operation import RunningOperation
-from ktui._adapters.changes.evidence import Proof
-from ktui._adapters.changes.operation import ApplyContext, PlanContext
-from ktui._adapters.changes.plan import ChangePlan, PlanDraft
-from ktui._adapters.common.errors import RequestError
-from ktui._adapters.common.request_errors import PreconditionError
-from ktui._adapters.common.shell_words import Positional
-from ktui._adapters.connectors.config_file import read_config, read_initial_state
-from ktui._adapters.connectors.configuration import ConfigSecrets
-from ktui._adapters.connectors.worker import NOT_FOUND
-from ktui._adapters.parsing.fields import Field
-from ktui._frozen import frozen
+from ktui.adapters.changes.connectors.running_operation import RunningOperation
+from ktui.adapters.changes.evidence import Proof
+from ktui.adapters.changes.operation import ApplyContext, PlanContext
+from ktui.adapters.changes.plan import ChangePlan, PlanDraft
+from ktui.adapters.common.errors import RequestError
+from ktui.adapters.common.request_errors import PreconditionError
+from ktui.adapters.common.shell_words import Positional
+from ktui.adapters.connectors.config_file import read_config, read_initial_state
+from ktui.adapters.connectors.configuration import ConfigSecrets
+from ktui.adapters.connectors.worker import NOT_FOUND
+from ktui.adapters.parsing.fields import Field
+from ktui.frozen import frozen
 
 
 @frozen

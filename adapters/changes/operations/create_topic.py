@@ -7,29 +7,29 @@ from contextlib import suppress
 from dataclasses import replace
 from functools import partial
 
-from ktui._adapters.changes.admin import AdminClient, ClusterInfo, TopicDefaults
-from ktui._adapters.changes.broker_availability import read_cordoned, read_fenced
-from ktui._adapters.changes.change import ChangeSubject, DocumentedChange, PermissionTemplate, SubjectKind
-from ktui._adapters.changes.evidence import ChangeEvidence
-from ktui._adapters.changes.operation import ApplyContext, Operation, PlanContext
-from ktui._adapters.changes.optional_reads import best_effort, unknown_to_none
-from ktui._adapters.changes.plan import ChangePlan, PlanDraft, TopicImpact
-from ktui._adapters.changes.preconditions import Precondition, Preconditions
-from ktui._adapters.changes.refusals import AUTHORIZATION_ERROR_CODES, broker_message_suffix, refusal_error
-from ktui._adapters.changes.shell import create_topic_args, format_ktui_command, topic_spec_args
-from ktui._adapters.changes.topic_spec import (
+from ktui.adapters.changes.admin import AdminClient, ClusterInfo, TopicDefaults
+from ktui.adapters.changes.broker_availability import read_cordoned, read_fenced
+from ktui.adapters.changes.change import ChangeSubject, DocumentedChange, PermissionTemplate, SubjectKind
+from ktui.adapters.changes.evidence import ChangeEvidence
+from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
+from ktui.adapters.changes.optional_reads import best_effort, unknown_to_none
+from ktui.adapters.changes.plan import ChangePlan, PlanDraft, TopicImpact
+from ktui.adapters.changes.preconditions import Precondition, Preconditions
+from ktui.adapters.changes.refusals import AUTHORIZATION_ERROR_CODES, broker_message_suffix, refusal_error
+from ktui.adapters.changes.shell import create_topic_args, format_ktui_command, topic_spec_args
+from ktui.adapters.changes.topic_spec import (
     CreateTopic,
     create_topic_errors,
     format_assignment,
     validate_create_topic,
 )
-from ktui._adapters.changes.topics.create_fields import (
+from ktui.adapters.changes.topics.create_fields import (
     CREATE_FIELDS,
     cluster_field_errors,
     find_name_collision,
     topic_from_values,
 )
-from ktui._adapters.changes.topics.warnings import (
+from ktui.adapters.changes.topics.warnings import (
     brokers_with_verb,
     create_warnings,
     effective_new_min_isr,
@@ -37,20 +37,20 @@ from ktui._adapters.changes.topics.warnings import (
     missing_brokers,
     replica_brokers,
 )
-from ktui._adapters.changes.waiting import CreationStatus, wait_for_creation
-from ktui._adapters.client.protocol.acl_operation import AclOperation
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.client.requests.change_result import ChangeResult
-from ktui._adapters.client.types import TopicDescription
-from ktui._adapters.cluster.min_isr import min_isr_strictness
-from ktui._adapters.cluster.model import ClusterSnapshot, Mode
-from ktui._adapters.common.concurrency import gather_pair, in_background
-from ktui._adapters.common.errors import AuthorizationError, RequestError
-from ktui._adapters.common.formats import counted
-from ktui._adapters.common.request_errors import kafka_error
-from ktui._adapters.common.shell_words import Positional
-from ktui._adapters.parsing.fields import Values
-from ktui._adapters.polling.scope import CHANGE, Scope
+from ktui.adapters.changes.waiting import CreationStatus, wait_for_creation
+from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.requests.change_result import ChangeResult
+from ktui.adapters.client.types import TopicDescription
+from ktui.adapters.cluster.min_isr import min_isr_strictness
+from ktui.adapters.cluster.model import ClusterSnapshot, Mode
+from ktui.adapters.common.concurrency import gather_pair, in_background
+from ktui.adapters.common.errors import AuthorizationError, RequestError
+from ktui.adapters.common.formats import counted
+from ktui.adapters.common.request_errors import kafka_error
+from ktui.adapters.common.shell_words import Positional
+from ktui.adapters.parsing.fields import Values
+from ktui.adapters.polling.scope import CHANGE, Scope
 
 
 class CreateTopicOperation(Operation[CreateTopic]):

@@ -5,28 +5,28 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator, Sequence
 from functools import partial
 
-from ktui._adapters.acls.model import AclEntry, Permission
-from ktui._adapters.acls.requests.acls import delete_acls
-from ktui._adapters.changes.acls.acl_fields import acl_command_args
-from ktui._adapters.changes.acls.acl_operation import AclChange, AclChangeOperation
-from ktui._adapters.changes.acls.broker_access import broker_access_warnings
-from ktui._adapters.changes.acls.entries import (
+from ktui.adapters.acls.model import AclEntry, Permission
+from ktui.adapters.acls.requests.acls import delete_acls
+from ktui.adapters.changes.acls.acl_fields import acl_command_args
+from ktui.adapters.changes.acls.acl_operation import AclChange, AclChangeOperation
+from ktui.adapters.changes.acls.broker_access import broker_access_warnings
+from ktui.adapters.changes.acls.entries import (
     acl_diff_lines,
     distinct_principals,
     fetch_current_acls,
     kafka_acl_args,
     uncovered_resources,
 )
-from ktui._adapters.changes.change import Confirmation, DocumentedChange, PermissionTemplate, SubjectKind
-from ktui._adapters.changes.operation import PlanContext
-from ktui._adapters.changes.plan import PlanDraft
-from ktui._adapters.changes.preconditions import Precondition, Preconditions
-from ktui._adapters.changes.shell import format_ktui_command
-from ktui._adapters.client.connections.link import Link
-from ktui._adapters.client.protocol.acl_operation import AclOperation
-from ktui._adapters.common.formats import counted
-from ktui._adapters.common.request_errors import PreconditionError
-from ktui._frozen import frozen
+from ktui.adapters.changes.change import Confirmation, DocumentedChange, PermissionTemplate, SubjectKind
+from ktui.adapters.changes.operation import PlanContext
+from ktui.adapters.changes.plan import PlanDraft
+from ktui.adapters.changes.preconditions import Precondition, Preconditions
+from ktui.adapters.changes.shell import format_ktui_command
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.common.formats import counted
+from ktui.adapters.common.request_errors import PreconditionError
+from ktui.frozen import frozen
 
 
 @frozen

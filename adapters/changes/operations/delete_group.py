@@ -6,16 +6,16 @@ from collections.abc import Collection, Mapping
 from dataclasses import field, replace
 from functools import partial
 
-from ktui._adapters.changes.admin import AdminClient
-from ktui._adapters.changes.change import (
+from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.changes.change import (
     Change,
     ChangeSubject,
     DocumentedChange,
     PermissionTemplate,
     SubjectKind,
 )
-from ktui._adapters.changes.evidence import ChangeEvidence, Proof
-from ktui._adapters.changes.groups.coordinators import (
+from ktui.adapters.changes.evidence import ChangeEvidence, Proof
+from ktui.adapters.changes.groups.coordinators import (
     ACTIVE_GROUP_CODES,
     CurrentGroup,
     change_group,
@@ -24,24 +24,24 @@ from ktui._adapters.changes.groups.coordinators import (
     require_group,
     search_groups,
 )
-from ktui._adapters.changes.groups.recent_commits import overwrite_warnings
-from ktui._adapters.changes.operation import ApplyContext, Operation, PlanContext
-from ktui._adapters.changes.optional_reads import UNKNOWN, Unknown
-from ktui._adapters.changes.plan import ChangePlan, PlanDraft
-from ktui._adapters.changes.preconditions import Precondition, Preconditions
-from ktui._adapters.changes.refusals import refusal_error
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.protocol.acl_operation import AclOperation
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.client.requests.change_result import ChangeResult
-from ktui._adapters.common.errors import RequestError
-from ktui._adapters.common.formats import counted
-from ktui._adapters.common.request_errors import PreconditionError
-from ktui._adapters.common.shell_words import Positional
-from ktui._adapters.groups.model import GroupType
-from ktui._adapters.groups.requests.delete_groups import delete_group
-from ktui._adapters.parsing.fields import Field
-from ktui._frozen import frozen
+from ktui.adapters.changes.groups.recent_commits import overwrite_warnings
+from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
+from ktui.adapters.changes.optional_reads import UNKNOWN, Unknown
+from ktui.adapters.changes.plan import ChangePlan, PlanDraft
+from ktui.adapters.changes.preconditions import Precondition, Preconditions
+from ktui.adapters.changes.refusals import refusal_error
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.requests.change_result import ChangeResult
+from ktui.adapters.common.errors import RequestError
+from ktui.adapters.common.formats import counted
+from ktui.adapters.common.request_errors import PreconditionError
+from ktui.adapters.common.shell_words import Positional
+from ktui.adapters.groups.model import GroupType
+from ktui.adapters.groups.requests.delete_groups import delete_group
+from ktui.adapters.parsing.fields import Field
+from ktui.frozen import frozen
 
 
 @frozen

@@ -9,34 +9,34 @@ from dataclasses import replace
 from functools import partial
 from typing import Final
 
-from ktui._adapters.changes.admin import AdminClient
-from ktui._adapters.changes.change import DocumentedChange, PermissionTemplate, SubjectKind
-from ktui._adapters.changes.groups import share_groups
-from ktui._adapters.changes.groups.coordinators import (
+from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.changes.change import DocumentedChange, PermissionTemplate, SubjectKind
+from ktui.adapters.changes.groups import share_groups
+from ktui.adapters.changes.groups.coordinators import (
     CurrentGroup,
     reject_active_group,
     reject_hidden_topics,
     require_group,
 )
-from ktui._adapters.changes.groups.offsets_operation import OffsetsChange, OffsetsOperation
-from ktui._adapters.changes.groups.recent_commits import overwrite_warnings
-from ktui._adapters.changes.operation import PlanContext
-from ktui._adapters.changes.plan import ChangePlan, PlanDraft
-from ktui._adapters.changes.preconditions import Precondition, Preconditions
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.connections.link import Link
-from ktui._adapters.client.protocol.acl_operation import AclOperation
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.client.requests.change_result import ChangeResult
-from ktui._adapters.client.types import TopicPartition
-from ktui._adapters.common.errors import ConfigError, RequestError
-from ktui._adapters.common.formats import counted
-from ktui._adapters.common.request_errors import kafka_error
-from ktui._adapters.common.shell_words import Positional
-from ktui._adapters.groups.requests.delete_groups import delete_offsets
-from ktui._adapters.groups.requests.share_offsets import delete_share_offsets
-from ktui._adapters.parsing.fields import Field
-from ktui._frozen import frozen
+from ktui.adapters.changes.groups.offsets_operation import OffsetsChange, OffsetsOperation
+from ktui.adapters.changes.groups.recent_commits import overwrite_warnings
+from ktui.adapters.changes.operation import PlanContext
+from ktui.adapters.changes.plan import ChangePlan, PlanDraft
+from ktui.adapters.changes.preconditions import Precondition, Preconditions
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.requests.change_result import ChangeResult
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.common.errors import ConfigError, RequestError
+from ktui.adapters.common.formats import counted
+from ktui.adapters.common.request_errors import kafka_error
+from ktui.adapters.common.shell_words import Positional
+from ktui.adapters.groups.requests.delete_groups import delete_offsets
+from ktui.adapters.groups.requests.share_offsets import delete_share_offsets
+from ktui.adapters.parsing.fields import Field
+from ktui.frozen import frozen
 
 _SHARE_WARNING: Final = (
     "This also discards the share group's acknowledgements and delivery counts. If the group consumes these topics "

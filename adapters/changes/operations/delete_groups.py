@@ -7,8 +7,8 @@ from collections.abc import Collection, Mapping
 from functools import partial
 from typing import Final
 
-from ktui._adapters.changes.bulk_deletion import combine_deletions, gather_deletions
-from ktui._adapters.changes.change import (
+from ktui.adapters.changes.bulk_deletion import combine_deletions, gather_deletions
+from ktui.adapters.changes.change import (
     Change,
     ChangeSubject,
     Confirmation,
@@ -16,24 +16,24 @@ from ktui._adapters.changes.change import (
     PermissionTemplate,
     SubjectKind,
 )
-from ktui._adapters.changes.evidence import ChangeEvidence, Proof
-from ktui._adapters.changes.groups.coordinators import CurrentGroup, require_groups, search_groups
-from ktui._adapters.changes.operation import ApplyContext, Operation, PlanContext
-from ktui._adapters.changes.operations.delete_group import (
+from ktui.adapters.changes.evidence import ChangeEvidence, Proof
+from ktui.adapters.changes.groups.coordinators import CurrentGroup, require_groups, search_groups
+from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
+from ktui.adapters.changes.operations.delete_group import (
     DeleteGroup,
     deletion_evidence,
     draft_deletion,
     reject_changed_group,
     send_deletion,
 )
-from ktui._adapters.changes.optional_reads import UNKNOWN
-from ktui._adapters.changes.plan import ChangePlan, OutcomeState, PlanDraft
-from ktui._adapters.changes.preconditions import Precondition, Preconditions
-from ktui._adapters.client.protocol.acl_operation import AclOperation
-from ktui._adapters.common.errors import AdapterError, ConfigError
-from ktui._adapters.common.shell_words import Positional
-from ktui._adapters.parsing.fields import Field, Values
-from ktui._frozen import frozen
+from ktui.adapters.changes.optional_reads import UNKNOWN
+from ktui.adapters.changes.plan import ChangePlan, OutcomeState, PlanDraft
+from ktui.adapters.changes.preconditions import Precondition, Preconditions
+from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.common.errors import AdapterError, ConfigError
+from ktui.adapters.common.shell_words import Positional
+from ktui.adapters.parsing.fields import Field, Values
+from ktui.frozen import frozen
 
 MAX_BULK_GROUPS: Final = 50
 """The maximum number of groups in one change. A longer list would be confirmed without being read."""

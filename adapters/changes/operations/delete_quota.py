@@ -5,20 +5,20 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import replace
 
-from ktui._adapters.acls.quota_limits import BY_KEY, quota_display_name, sort_quota_values
-from ktui._adapters.changes.admin import AdminClient
-from ktui._adapters.changes.change import Confirmation, DocumentedChange, PermissionTemplate, SubjectKind
-from ktui._adapters.changes.operation import PlanContext
-from ktui._adapters.changes.plan import PlanDraft
-from ktui._adapters.changes.quotas.kafka_command import kafka_quota_command
-from ktui._adapters.changes.quotas.quota_fields import (
+from ktui.adapters.acls.quota_limits import BY_KEY, quota_display_name, sort_quota_values
+from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.changes.change import Confirmation, DocumentedChange, PermissionTemplate, SubjectKind
+from ktui.adapters.changes.operation import PlanContext
+from ktui.adapters.changes.plan import PlanDraft
+from ktui.adapters.changes.quotas.kafka_command import kafka_quota_command
+from ktui.adapters.changes.quotas.quota_fields import (
     ENTITY_FIELDS,
     entity_from_values,
     parse_quota_name,
     quota_entity_args,
     quota_limit_args,
 )
-from ktui._adapters.changes.quotas.quota_operation import (
+from ktui.adapters.changes.quotas.quota_operation import (
     Limits,
     QuotaChange,
     QuotaOperation,
@@ -27,11 +27,11 @@ from ktui._adapters.changes.quotas.quota_operation import (
     limits_for_entity,
     quota_diff_lines,
 )
-from ktui._adapters.changes.shell import format_ktui_command
-from ktui._adapters.client.protocol.acl_operation import AclOperation
-from ktui._adapters.common.request_errors import PreconditionError
-from ktui._adapters.parsing.fields import Field, Values
-from ktui._frozen import frozen
+from ktui.adapters.changes.shell import format_ktui_command
+from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.common.request_errors import PreconditionError
+from ktui.adapters.parsing.fields import Field, Values
+from ktui.frozen import frozen
 
 
 @frozen

@@ -7,56 +7,56 @@ from dataclasses import field, replace
 from datetime import UTC, tzinfo
 from typing import Final
 
-from ktui._adapters.changes.admin import AdminClient
-from ktui._adapters.changes.change import (
+from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.changes.change import (
     Change,
     ChangeSubject,
     DocumentedChange,
     PermissionTemplate,
     SubjectKind,
 )
-from ktui._adapters.changes.disputes import still_undisputed
-from ktui._adapters.changes.evidence import ChangeEvidence, with_outcome
-from ktui._adapters.changes.groups.readers import read_record_use
-from ktui._adapters.changes.mistaken_timestamps import reject_timestamp_offset
-from ktui._adapters.changes.offsets_at_time import require_offsets_at_time
-from ktui._adapters.changes.operation import SERVER_TIMEOUT_FRACTION, ApplyContext, Operation, PlanContext
-from ktui._adapters.changes.optional_reads import UNKNOWN, best_effort, unknown_to_none
-from ktui._adapters.changes.plan import ChangePlan, PlanDraft, TopicImpact
-from ktui._adapters.changes.preconditions import Precondition, Preconditions
-from ktui._adapters.changes.reassignments.batched.verdicts import name_partitions
-from ktui._adapters.changes.refusals import refusal_error
-from ktui._adapters.changes.topic_checks import require_topic, same_topic
-from ktui._adapters.changes.topics.remote_metadata import (
+from ktui.adapters.changes.disputes import still_undisputed
+from ktui.adapters.changes.evidence import ChangeEvidence, with_outcome
+from ktui.adapters.changes.groups.readers import read_record_use
+from ktui.adapters.changes.mistaken_timestamps import reject_timestamp_offset
+from ktui.adapters.changes.offsets_at_time import require_offsets_at_time
+from ktui.adapters.changes.operation import SERVER_TIMEOUT_FRACTION, ApplyContext, Operation, PlanContext
+from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort, unknown_to_none
+from ktui.adapters.changes.plan import ChangePlan, PlanDraft, TopicImpact
+from ktui.adapters.changes.preconditions import Precondition, Preconditions
+from ktui.adapters.changes.reassignments.batched.verdicts import name_partitions
+from ktui.adapters.changes.refusals import refusal_error
+from ktui.adapters.changes.topic_checks import require_topic, same_topic
+from ktui.adapters.changes.topics.remote_metadata import (
     OVERRIDE,
     remote_metadata_refusals,
     remote_metadata_warnings,
 )
-from ktui._adapters.changes.topics.settings import read_settings
-from ktui._adapters.client.client import all_values, known_values
-from ktui._adapters.client.confirmation.topics import doubt_warnings
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.connections.link import Link
-from ktui._adapters.client.leaders import LeaderMap
-from ktui._adapters.client.protocol.acl_operation import AclOperation
-from ktui._adapters.client.protocol.error_codes import ErrorCode, is_retriable
-from ktui._adapters.client.requests.change_result import ChangeResult
-from ktui._adapters.client.requests.delete_records import DeletedRecords, delete_records
-from ktui._adapters.client.retries import NO_RETRY
-from ktui._adapters.client.types import OffsetSpec, TopicDescription, TopicPartition
-from ktui._adapters.common.errors import (
+from ktui.adapters.changes.topics.settings import read_settings
+from ktui.adapters.client.client import all_values, known_values
+from ktui.adapters.client.confirmation.topics import doubt_warnings
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.leaders import LeaderMap
+from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.client.protocol.error_codes import ErrorCode, is_retriable
+from ktui.adapters.client.requests.change_result import ChangeResult
+from ktui.adapters.client.requests.delete_records import DeletedRecords, delete_records
+from ktui.adapters.client.retries import NO_RETRY
+from ktui.adapters.client.types import OffsetSpec, TopicDescription, TopicPartition
+from ktui.adapters.common.errors import (
     AdapterError,
     ConfigError,
     NoResponseError,
     NothingToDoError,
     RequestError,
 )
-from ktui._adapters.common.formats import counted, plural
-from ktui._adapters.common.request_errors import kafka_error
-from ktui._adapters.common.shell_words import Positional
-from ktui._adapters.parsing.fields import Field, OneOf, Values, parse_whole_number, parse_zoned_timestamp
-from ktui._adapters.parsing.timestamps import format_timestamp_ms, future_time_warning, iso_utc
-from ktui._frozen import frozen
+from ktui.adapters.common.formats import counted, plural
+from ktui.adapters.common.request_errors import kafka_error
+from ktui.adapters.common.shell_words import Positional
+from ktui.adapters.parsing.fields import Field, OneOf, Values, parse_whole_number, parse_zoned_timestamp
+from ktui.adapters.parsing.timestamps import format_timestamp_ms, future_time_warning, iso_utc
+from ktui.frozen import frozen
 
 _MAX_PLAN_LINES: Final = 200
 _STOPS_EARLY: Final = (

@@ -11,27 +11,27 @@ from dataclasses import replace
 from functools import partial
 from typing import Final
 
-from ktui._adapters.changes.change import Confirmation, DocumentedChange
-from ktui._adapters.changes.evidence import ChangeEvidence, Proof, acknowledged_evidence
-from ktui._adapters.changes.operation import ApplyContext, PlanContext
-from ktui._adapters.changes.optional_reads import UNKNOWN, best_effort, unknown_to_none
-from ktui._adapters.changes.plan import ChangePlan, PlanDraft
-from ktui._adapters.changes.preconditions import Precondition, Preconditions, unchanged
-from ktui._adapters.changes.schemas.schema_operation import SchemaChange, SchemaOperation
-from ktui._adapters.common.errors import AdapterError, ConfigError, NothingToDoError, RequestError
-from ktui._adapters.common.formats import plural
-from ktui._adapters.common.request_errors import PreconditionError
-from ktui._adapters.common.shell_words import Positional
-from ktui._adapters.parsing.fields import Field, parse_whole_number
-from ktui._adapters.records.decoding.registry_client import RegistryEndpointError, RegistryNotFoundError
-from ktui._adapters.schemas.subjects import (
+from ktui.adapters.changes.change import Confirmation, DocumentedChange
+from ktui.adapters.changes.evidence import ChangeEvidence, Proof, acknowledged_evidence
+from ktui.adapters.changes.operation import ApplyContext, PlanContext
+from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort, unknown_to_none
+from ktui.adapters.changes.plan import ChangePlan, PlanDraft
+from ktui.adapters.changes.preconditions import Precondition, Preconditions, unchanged
+from ktui.adapters.changes.schemas.schema_operation import SchemaChange, SchemaOperation
+from ktui.adapters.common.errors import AdapterError, ConfigError, NothingToDoError, RequestError
+from ktui.adapters.common.formats import plural
+from ktui.adapters.common.request_errors import PreconditionError
+from ktui.adapters.common.shell_words import Positional
+from ktui.adapters.parsing.fields import Field, parse_whole_number
+from ktui.adapters.records.decoding.registry_client import RegistryEndpointError, RegistryNotFoundError
+from ktui.adapters.schemas.subjects import (
     NotInRegistryError,
     RegistryStatusError,
     SubjectVersion,
     call_registry,
     format_ranges,
 )
-from ktui._frozen import frozen
+from ktui.frozen import frozen
 
 _MAX_CONCURRENT_REQUESTS: Final = 8
 

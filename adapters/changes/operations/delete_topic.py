@@ -13,46 +13,46 @@ from functools import partial
 from pathlib import Path
 from typing import Final
 
-from ktui._adapters.changes.admin import AdminClient, TopicDefaults
-from ktui._adapters.changes.change import ChangeSubject, DocumentedChange, PermissionTemplate, SubjectKind
-from ktui._adapters.changes.disputes import IGNORE_DISPUTE, topic_to_delete
-from ktui._adapters.changes.evidence import ChangeEvidence
-from ktui._adapters.changes.groups.readers import read_topic_use
-from ktui._adapters.changes.operation import ApplyContext, Operation, PlanContext
-from ktui._adapters.changes.optional_reads import UNKNOWN, best_effort, unknown_to_none
-from ktui._adapters.changes.outdated_plans import outdated_plan_error
-from ktui._adapters.changes.plan import ChangePlan, OutcomeState, PlanDraft, TopicImpact
-from ktui._adapters.changes.preconditions import Precondition, unreadable_error
-from ktui._adapters.changes.reassignments.moving_topic import read_reassignments, with_target_replicas
-from ktui._adapters.changes.refusals import AUTHORIZATION_ERROR_CODES, broker_message_suffix, refusal_error
-from ktui._adapters.changes.shell import format_create_command, format_restore_command
-from ktui._adapters.changes.topic_checks import format_topic_id, require_topic, topic_recreated_error
-from ktui._adapters.changes.topic_spec import DeleteTopic
-from ktui._adapters.changes.topics.definition import TopicDefinition
-from ktui._adapters.changes.topics.last_write import fetch_last_write
-from ktui._adapters.changes.topics.offset_ranges import fetch_offset_ranges, total_offset_span
-from ktui._adapters.changes.topics.remote_metadata import (
+from ktui.adapters.changes.admin import AdminClient, TopicDefaults
+from ktui.adapters.changes.change import ChangeSubject, DocumentedChange, PermissionTemplate, SubjectKind
+from ktui.adapters.changes.disputes import IGNORE_DISPUTE, topic_to_delete
+from ktui.adapters.changes.evidence import ChangeEvidence
+from ktui.adapters.changes.groups.readers import read_topic_use
+from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
+from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort, unknown_to_none
+from ktui.adapters.changes.outdated_plans import outdated_plan_error
+from ktui.adapters.changes.plan import ChangePlan, OutcomeState, PlanDraft, TopicImpact
+from ktui.adapters.changes.preconditions import Precondition, unreadable_error
+from ktui.adapters.changes.reassignments.moving_topic import read_reassignments, with_target_replicas
+from ktui.adapters.changes.refusals import AUTHORIZATION_ERROR_CODES, broker_message_suffix, refusal_error
+from ktui.adapters.changes.shell import format_create_command, format_restore_command
+from ktui.adapters.changes.topic_checks import format_topic_id, require_topic, topic_recreated_error
+from ktui.adapters.changes.topic_spec import DeleteTopic
+from ktui.adapters.changes.topics.definition import TopicDefinition
+from ktui.adapters.changes.topics.last_write import fetch_last_write
+from ktui.adapters.changes.topics.offset_ranges import fetch_offset_ranges, total_offset_span
+from ktui.adapters.changes.topics.remote_metadata import (
     OVERRIDE,
     remote_metadata_refusals,
     remote_metadata_warnings,
 )
-from ktui._adapters.changes.topics.settings import read_settings
-from ktui._adapters.changes.topics.warnings import delete_warnings, replica_brokers
-from ktui._adapters.changes.waiting import DeletionStatus, wait_for_deletion
-from ktui._adapters.client.confirmation.topics import doubt_warnings
-from ktui._adapters.client.leaders import LeaderMap
-from ktui._adapters.client.protocol.acl_operation import AclOperation
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.client.requests.change_result import ChangeResult
-from ktui._adapters.client.time_lookup.lookup import TimeLookup
-from ktui._adapters.client.types import OffsetAndTimestamp, OffsetRange, TopicDescription
-from ktui._adapters.cluster.model import Mode
-from ktui._adapters.cluster.topic_ids import topic_id_text
-from ktui._adapters.common.concurrency import gather_all, gather_pair
-from ktui._adapters.common.errors import RequestError
-from ktui._adapters.common.last_attempt import LastAttempt
-from ktui._adapters.common.shell_words import Positional
-from ktui._adapters.parsing.fields import Field
+from ktui.adapters.changes.topics.settings import read_settings
+from ktui.adapters.changes.topics.warnings import delete_warnings, replica_brokers
+from ktui.adapters.changes.waiting import DeletionStatus, wait_for_deletion
+from ktui.adapters.client.confirmation.topics import doubt_warnings
+from ktui.adapters.client.leaders import LeaderMap
+from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.requests.change_result import ChangeResult
+from ktui.adapters.client.time_lookup.lookup import TimeLookup
+from ktui.adapters.client.types import OffsetAndTimestamp, OffsetRange, TopicDescription
+from ktui.adapters.cluster.model import Mode
+from ktui.adapters.cluster.topic_ids import topic_id_text
+from ktui.adapters.common.concurrency import gather_all, gather_pair
+from ktui.adapters.common.errors import RequestError
+from ktui.adapters.common.last_attempt import LastAttempt
+from ktui.adapters.common.shell_words import Positional
+from ktui.adapters.parsing.fields import Field
 
 LATE_WRITE_WARNING = (
     "ktui checks for new records just before deleting. A record written after that check would be lost."
@@ -261,7 +261,7 @@ def _with_backup(
     context: PlanContext, draft: PlanDraft, topic: TopicDescription, directory: Path
 ) -> PlanDraft:
     """Add a backup to the draft of a deletion."""
-    from ktui._adapters.changes.backups import plan_backup
+    from ktui.adapters.changes.backups import plan_backup
 
     assert isinstance(draft.change, DeleteTopic)
     assert draft.impact is not None
@@ -294,7 +294,7 @@ async def take_planned_backups(context: ApplyContext, changes: Sequence[DeleteTo
     """Run `back_up_first`, whose code is loaded only for a deletion that has a backup."""
     if all(change.backup is None for change in changes):
         return ()
-    from ktui._adapters.changes.backups import back_up_first
+    from ktui.adapters.changes.backups import back_up_first
 
     return await back_up_first(context, changes)
 

@@ -12,29 +12,29 @@ from dataclasses import replace
 from functools import partial
 from typing import Final
 
-from ktui._adapters.changes.admin import AdminClient
-from ktui._adapters.changes.bulk_deletion import combine_deletions, gather_deletions
-from ktui._adapters.changes.change import Change, ChangeSubject, Confirmation, DocumentedChange
-from ktui._adapters.changes.evidence import ChangeEvidence
-from ktui._adapters.changes.operation import ApplyContext, Operation, PlanContext
-from ktui._adapters.changes.operations.delete_topic import (
+from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.changes.bulk_deletion import combine_deletions, gather_deletions
+from ktui.adapters.changes.change import Change, ChangeSubject, Confirmation, DocumentedChange
+from ktui.adapters.changes.evidence import ChangeEvidence
+from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
+from ktui.adapters.changes.operations.delete_topic import (
     DeleteTopicOperation,
     backup_args,
     backup_parameters,
     send_deletion,
     take_planned_backups,
 )
-from ktui._adapters.changes.plan import ChangePlan, OutcomeState, PlanDraft, TopicImpact
-from ktui._adapters.changes.preconditions import Precondition, Preconditions
-from ktui._adapters.changes.topic_checks import require_topic
-from ktui._adapters.changes.topic_spec import DeleteTopic
-from ktui._adapters.changes.topics.bulk import MAX_BULK_TOPICS, merged_warnings
-from ktui._adapters.cluster.topic_ids import topic_id_text
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.common.formats import counted, format_size
-from ktui._adapters.common.shell_words import Positional
-from ktui._adapters.parsing.fields import Field, Values
-from ktui._frozen import frozen
+from ktui.adapters.changes.plan import ChangePlan, OutcomeState, PlanDraft, TopicImpact
+from ktui.adapters.changes.preconditions import Precondition, Preconditions
+from ktui.adapters.changes.topic_checks import require_topic
+from ktui.adapters.changes.topic_spec import DeleteTopic
+from ktui.adapters.changes.topics.bulk import MAX_BULK_TOPICS, merged_warnings
+from ktui.adapters.cluster.topic_ids import topic_id_text
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.common.formats import counted, format_size
+from ktui.adapters.common.shell_words import Positional
+from ktui.adapters.parsing.fields import Field, Values
+from ktui.frozen import frozen
 
 _SINGLE_OPERATION = DeleteTopicOperation()
 _RECENT_PERIODS_S: Final = (("minute", 60), ("hour", 3_600), ("day", 86_400))

@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator
 from dataclasses import replace
 
-from ktui._adapters.acls.requests.scram_users import delete_credential
-from ktui._adapters.changes.change import DocumentedChange, PermissionTemplate, SubjectKind
-from ktui._adapters.changes.operation import PlanContext
-from ktui._adapters.changes.plan import PlanDraft
-from ktui._adapters.changes.shell import format_ktui_command
-from ktui._adapters.changes.users.credentials import (
+from ktui.adapters.acls.requests.scram_users import delete_credential
+from ktui.adapters.changes.change import DocumentedChange, PermissionTemplate, SubjectKind
+from ktui.adapters.changes.operation import PlanContext
+from ktui.adapters.changes.plan import PlanDraft
+from ktui.adapters.changes.shell import format_ktui_command
+from ktui.adapters.changes.users.credentials import (
     MECHANISMS,
     USER,
     CredentialsChange,
@@ -20,14 +20,14 @@ from ktui._adapters.changes.users.credentials import (
     mechanism_options,
     parse_mechanism,
 )
-from ktui._adapters.client.connections.link import Link
-from ktui._adapters.client.protocol.acl_operation import AclOperation
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.client.requests.change_result import ChangeResult
-from ktui._adapters.common.request_errors import kafka_error
-from ktui._adapters.common.shell_words import Positional
-from ktui._adapters.parsing.fields import Field
-from ktui._frozen import frozen
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.requests.change_result import ChangeResult
+from ktui.adapters.common.request_errors import kafka_error
+from ktui.adapters.common.shell_words import Positional
+from ktui.adapters.parsing.fields import Field
+from ktui.frozen import frozen
 
 
 @frozen

@@ -6,29 +6,29 @@ from collections.abc import Iterator, Mapping
 from dataclasses import field, replace
 from typing import Any, Final
 
-from ktui._adapters.changes.admin import AdminClient
-from ktui._adapters.changes.change import YES, DocumentedChange
-from ktui._adapters.changes.connectors.config_checks import connector_config_proof, validate_connector_config
-from ktui._adapters.changes.connectors.connector_operation import (
+from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.changes.change import YES, DocumentedChange
+from ktui.adapters.changes.connectors.config_checks import connector_config_proof, validate_connector_config
+from ktui.adapters.changes.connectors.connector_operation import (
     CONNECTOR,
     ConnectorChange,
     check_worker_cluster,
 )
-from ktui._adapters.changes.connectors.running_operation import RunningOperation
-from ktui._adapters.changes.evidence import Proof
-from ktui._adapters.changes.operation import PlanContext
-from ktui._adapters.changes.plan import PlanDraft
-from ktui._adapters.changes.preconditions import Preconditions, unchanged
-from ktui._adapters.changes.topic_spec import parse_configs
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.common.errors import ConfigError, NothingToDoError
-from ktui._adapters.common.secret import Secret
-from ktui._adapters.common.shell_words import Positional
-from ktui._adapters.connectors.config_file import read_settings
-from ktui._adapters.connectors.configuration import ConfigSecrets, ConnectorConfig
-from ktui._adapters.connectors.worker import config_request_body
-from ktui._adapters.parsing.fields import Field
-from ktui._frozen import frozen
+from ktui.adapters.changes.connectors.running_operation import RunningOperation
+from ktui.adapters.changes.evidence import Proof
+from ktui.adapters.changes.operation import PlanContext
+from ktui.adapters.changes.plan import PlanDraft
+from ktui.adapters.changes.preconditions import Preconditions, unchanged
+from ktui.adapters.changes.topic_spec import parse_configs
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.errors import ConfigError, NothingToDoError
+from ktui.adapters.common.secret import Secret
+from ktui.adapters.common.shell_words import Positional
+from ktui.adapters.connectors.config_file import read_settings
+from ktui.adapters.connectors.configuration import ConfigSecrets, ConnectorConfig
+from ktui.adapters.connectors.worker import config_request_body
+from ktui.adapters.parsing.fields import Field
+from ktui.frozen import frozen
 
 _UNKNOWN_CONFIGURATION: Final = ConnectorConfig(declared=None)
 

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from typing import Final
 
-from ktui._adapters.changes.admin import AdminClient
-from ktui._adapters.changes.change import (
+from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.changes.change import (
     YES,
     Change,
     ChangeSubject,
@@ -14,20 +14,20 @@ from ktui._adapters.changes.change import (
     PermissionTemplate,
     SubjectKind,
 )
-from ktui._adapters.changes.evidence import ChangeEvidence
-from ktui._adapters.changes.operation import SERVER_TIMEOUT_FRACTION, ApplyContext, Operation, PlanContext
-from ktui._adapters.changes.optional_reads import UNKNOWN, Unknown, best_effort
-from ktui._adapters.changes.plan import ChangePlan, PlanDraft
-from ktui._adapters.client.protocol.acl_operation import AclOperation
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.client.requests.elect_leaders import elect_preferred
-from ktui._adapters.cluster.partitions import Partition, can_elect_preferred
-from ktui._adapters.common.errors import ConfigError, NothingToDoError, RequestError
-from ktui._adapters.common.formats import counted
-from ktui._adapters.common.request_errors import kafka_error
-from ktui._adapters.common.shell_words import Positional
-from ktui._adapters.parsing.fields import Field
-from ktui._frozen import frozen
+from ktui.adapters.changes.evidence import ChangeEvidence
+from ktui.adapters.changes.operation import SERVER_TIMEOUT_FRACTION, ApplyContext, Operation, PlanContext
+from ktui.adapters.changes.optional_reads import UNKNOWN, Unknown, best_effort
+from ktui.adapters.changes.plan import ChangePlan, PlanDraft
+from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.requests.elect_leaders import elect_preferred
+from ktui.adapters.cluster.partitions import Partition, can_elect_preferred
+from ktui.adapters.common.errors import ConfigError, NothingToDoError, RequestError
+from ktui.adapters.common.formats import counted
+from ktui.adapters.common.request_errors import kafka_error
+from ktui.adapters.common.shell_words import Positional
+from ktui.adapters.parsing.fields import Field
+from ktui.frozen import frozen
 
 MAX_ELECTION_PARTITIONS: Final = 10_000
 _MAX_PLAN_LINES: Final = 200

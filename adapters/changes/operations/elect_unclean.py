@@ -7,45 +7,45 @@ from dataclasses import replace
 from functools import partial
 from typing import Final
 
-from ktui._adapters.changes.admin import AdminClient
-from ktui._adapters.changes.change import (
+from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.changes.change import (
     Change,
     ChangeSubject,
     DocumentedChange,
     PermissionTemplate,
     SubjectKind,
 )
-from ktui._adapters.changes.elections import plan_text
-from ktui._adapters.changes.elections.forecast import Candidate, ElectionForecast, OfflinePartition
-from ktui._adapters.changes.elections.stale_leaders import require_live_leaders
-from ktui._adapters.changes.elections.survey import (
+from ktui.adapters.changes.elections import plan_text
+from ktui.adapters.changes.elections.forecast import Candidate, ElectionForecast, OfflinePartition
+from ktui.adapters.changes.elections.stale_leaders import require_live_leaders
+from ktui.adapters.changes.elections.survey import (
     read_candidates,
     read_commits,
     survey_offline_partitions,
     with_last_epochs,
 )
-from ktui._adapters.changes.evidence import ChangeEvidence
-from ktui._adapters.changes.operation import SERVER_TIMEOUT_FRACTION, ApplyContext, Operation, PlanContext
-from ktui._adapters.changes.operations.elect_leaders import MAX_ELECTION_PARTITIONS, partition_args
-from ktui._adapters.changes.optional_reads import best_effort, unknown_to_none
-from ktui._adapters.changes.outdated_plans import outdated_plan_error
-from ktui._adapters.changes.plan import ChangePlan, PlanDraft
-from ktui._adapters.changes.preconditions import Precondition, Preconditions
-from ktui._adapters.changes.refusals import refusal_error
-from ktui._adapters.changes.topic_checks import require_topic
-from ktui._adapters.client.protocol.acl_operation import AclOperation
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.client.requests.elect_leaders import elect_unclean
-from ktui._adapters.client.types import TopicDescription
-from ktui._adapters.cluster.model import ClusterSnapshot
-from ktui._adapters.cluster.partitions import NO_LEADER, partitions
-from ktui._adapters.common.errors import ConfigError, NothingToDoError
-from ktui._adapters.common.formats import counted
-from ktui._adapters.common.request_errors import kafka_error
-from ktui._adapters.common.shell_words import Positional
-from ktui._adapters.parsing.fields import Field, Values
-from ktui._adapters.rates.last_offsets import LastEndOffsets
-from ktui._frozen import frozen
+from ktui.adapters.changes.evidence import ChangeEvidence
+from ktui.adapters.changes.operation import SERVER_TIMEOUT_FRACTION, ApplyContext, Operation, PlanContext
+from ktui.adapters.changes.operations.elect_leaders import MAX_ELECTION_PARTITIONS, partition_args
+from ktui.adapters.changes.optional_reads import best_effort, unknown_to_none
+from ktui.adapters.changes.outdated_plans import outdated_plan_error
+from ktui.adapters.changes.plan import ChangePlan, PlanDraft
+from ktui.adapters.changes.preconditions import Precondition, Preconditions
+from ktui.adapters.changes.refusals import refusal_error
+from ktui.adapters.changes.topic_checks import require_topic
+from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.requests.elect_leaders import elect_unclean
+from ktui.adapters.client.types import TopicDescription
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.cluster.partitions import NO_LEADER, partitions
+from ktui.adapters.common.errors import ConfigError, NothingToDoError
+from ktui.adapters.common.formats import counted
+from ktui.adapters.common.request_errors import kafka_error
+from ktui.adapters.common.shell_words import Positional
+from ktui.adapters.parsing.fields import Field, Values
+from ktui.adapters.rates.last_offsets import LastEndOffsets
+from ktui.frozen import frozen
 
 _MAX_NOTES: Final = 10
 

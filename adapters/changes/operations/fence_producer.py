@@ -17,28 +17,28 @@ from datetime import timedelta
 from functools import partial
 from typing import Final
 
-from ktui._adapters.changes.admin import AdminClient
-from ktui._adapters.changes.change import (
+from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.changes.change import (
     Change,
     ChangeSubject,
     DocumentedChange,
     PermissionTemplate,
     SubjectKind,
 )
-from ktui._adapters.changes.evidence import ChangeEvidence, Proof, with_outcome
-from ktui._adapters.changes.operation import ApplyContext, Operation, PlanContext
-from ktui._adapters.changes.optional_reads import UNKNOWN, best_effort
-from ktui._adapters.changes.plan import ChangePlan, PlanDraft
-from ktui._adapters.changes.preconditions import Precondition, Preconditions
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.leaders import LeaderMap
-from ktui._adapters.client.protocol.acl_operation import AclOperation
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.client.requests.produce import init_producer_id
-from ktui._adapters.client.requests.transactions import Transaction, describe_transactions
-from ktui._adapters.client.retries import MAY_FOLLOW_APPEND
-from ktui._adapters.client.types import TopicPartition
-from ktui._adapters.common.errors import (
+from ktui.adapters.changes.evidence import ChangeEvidence, Proof, with_outcome
+from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
+from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort
+from ktui.adapters.changes.plan import ChangePlan, PlanDraft
+from ktui.adapters.changes.preconditions import Precondition, Preconditions
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.leaders import LeaderMap
+from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.requests.produce import init_producer_id
+from ktui.adapters.client.requests.transactions import Transaction, describe_transactions
+from ktui.adapters.client.retries import MAY_FOLLOW_APPEND
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.common.errors import (
     AdapterError,
     AuthorizationError,
     ConfigError,
@@ -47,13 +47,13 @@ from ktui._adapters.common.errors import (
     RequestError,
     WrongClusterError,
 )
-from ktui._adapters.common.formats import counted
-from ktui._adapters.common.request_errors import PreconditionError, kafka_error
-from ktui._adapters.common.shell_words import Positional
-from ktui._adapters.parsing.fields import Field
-from ktui._adapters.parsing.timestamps import iso_utc
-from ktui._adapters.transactions.verdict import COMPLETING_STATES, ONGOING
-from ktui._frozen import frozen
+from ktui.adapters.common.formats import counted
+from ktui.adapters.common.request_errors import PreconditionError, kafka_error
+from ktui.adapters.common.shell_words import Positional
+from ktui.adapters.parsing.fields import Field
+from ktui.adapters.parsing.timestamps import iso_utc
+from ktui.adapters.transactions.verdict import COMPLETING_STATES, ONGOING
+from ktui.frozen import frozen
 
 _MAX_ID_BYTES: Final = 32_767
 _MAX_PLAN_LINES: Final = 20

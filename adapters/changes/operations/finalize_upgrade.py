@@ -10,8 +10,8 @@ from dataclasses import replace
 from functools import partial
 from typing import Final
 
-from ktui._adapters.changes.admin import AdminClient
-from ktui._adapters.changes.change import (
+from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.changes.change import (
     Change,
     ChangeSubject,
     Confirmation,
@@ -19,24 +19,24 @@ from ktui._adapters.changes.change import (
     PermissionTemplate,
     SubjectKind,
 )
-from ktui._adapters.changes.evidence import ChangeEvidence, Proof
-from ktui._adapters.changes.guard import GuardName, GuardRefusal
-from ktui._adapters.changes.operation import SERVER_TIMEOUT_FRACTION, ApplyContext, Operation, PlanContext
-from ktui._adapters.changes.plan import ChangePlan, PlanDraft
-from ktui._adapters.changes.preconditions import Precondition, Preconditions
-from ktui._adapters.changes.refusals import refusal_error
-from ktui._adapters.changes.shell import format_kafka_command, format_ktui_command
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.protocol.acl_operation import AclOperation
-from ktui._adapters.client.requests.api_versions import api_versions
-from ktui._adapters.client.requests.change_result import ChangeResult
-from ktui._adapters.client.requests.update_features import update_features
-from ktui._adapters.common.errors import ConfigError, NothingToDoError
-from ktui._adapters.common.suggestions import suggest
-from ktui._adapters.parsing.fields import Field
-from ktui._adapters.upgrades.facts import UpgradeFacts
-from ktui._adapters.upgrades.findings import FindingSeverity, FormatCommand
-from ktui._adapters.upgrades.levels import (
+from ktui.adapters.changes.evidence import ChangeEvidence, Proof
+from ktui.adapters.changes.guard import GuardName, GuardRefusal
+from ktui.adapters.changes.operation import SERVER_TIMEOUT_FRACTION, ApplyContext, Operation, PlanContext
+from ktui.adapters.changes.plan import ChangePlan, PlanDraft
+from ktui.adapters.changes.preconditions import Precondition, Preconditions
+from ktui.adapters.changes.refusals import refusal_error
+from ktui.adapters.changes.shell import format_kafka_command, format_ktui_command
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.client.requests.api_versions import api_versions
+from ktui.adapters.client.requests.change_result import ChangeResult
+from ktui.adapters.client.requests.update_features import update_features
+from ktui.adapters.common.errors import ConfigError, NothingToDoError
+from ktui.adapters.common.suggestions import suggest
+from ktui.adapters.parsing.fields import Field
+from ktui.adapters.upgrades.facts import UpgradeFacts
+from ktui.adapters.upgrades.findings import FindingSeverity, FormatCommand
+from ktui.adapters.upgrades.levels import (
     ELR_VERSION,
     NEWEST,
     FeatureUpdate,
@@ -45,10 +45,10 @@ from ktui._adapters.upgrades.levels import (
     parse_release,
     pending_updates,
 )
-from ktui._adapters.upgrades.nodes import NodeReader
-from ktui._adapters.upgrades.report import build_report
-from ktui._adapters.upgrades.route import Step, instruction, remaining_steps
-from ktui._frozen import frozen
+from ktui.adapters.upgrades.nodes import NodeReader
+from ktui.adapters.upgrades.report import build_report
+from ktui.adapters.upgrades.route import Step, instruction, remaining_steps
+from ktui.frozen import frozen
 
 _PERMISSION: Final = "Alter on Cluster"
 _VERIFIED_BY_KAFKA: Final = frozenset({"migration-unconfirmed", "upgrade-unconfirmed"})

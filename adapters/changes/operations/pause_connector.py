@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from ktui._adapters.changes.change import DocumentedChange
-from ktui._adapters.changes.connectors.connector_operation import ConnectorChange, ConnectorOperation
-from ktui._adapters.connectors.model import PAUSED, Connector
+from ktui.adapters.changes.change import DocumentedChange
+from ktui.adapters.changes.connectors.connector_operation import ConnectorChange, ConnectorOperation
+from ktui.adapters.connectors.model import PAUSED, Connector
 
 
 class PauseConnector(ConnectorChange):

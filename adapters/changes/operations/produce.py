@@ -9,63 +9,63 @@ from dataclasses import dataclass, field, replace
 from functools import partial
 from typing import Final
 
-from ktui._adapters.changes.admin import AdminClient, TopicWriter
-from ktui._adapters.changes.change import (
+from ktui.adapters.changes.admin import AdminClient, TopicWriter
+from ktui.adapters.changes.change import (
     Change,
     ChangeSubject,
     DocumentedChange,
     PermissionTemplate,
     SubjectKind,
 )
-from ktui._adapters.changes.evidence import ChangeEvidence, acknowledged_evidence
-from ktui._adapters.changes.key_placement import AUTO, KeyPlacement, sample_key_placement
-from ktui._adapters.changes.operation import ApplyContext, Operation, PlanContext
-from ktui._adapters.changes.optional_reads import (
+from ktui.adapters.changes.evidence import ChangeEvidence, acknowledged_evidence
+from ktui.adapters.changes.key_placement import AUTO, KeyPlacement, sample_key_placement
+from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
+from ktui.adapters.changes.optional_reads import (
     BEST_EFFORT_TIMEOUT_S,
     UNKNOWN,
     best_effort,
     optional_reads_timeout,
 )
-from ktui._adapters.changes.plan import ChangePlan, ChangeStage, PlanDraft, TopicImpact
-from ktui._adapters.changes.preconditions import Precondition, Preconditions
-from ktui._adapters.changes.topics.remote_metadata import (
+from ktui.adapters.changes.plan import ChangePlan, ChangeStage, PlanDraft, TopicImpact
+from ktui.adapters.changes.preconditions import Precondition, Preconditions
+from ktui.adapters.changes.topics.remote_metadata import (
     OVERRIDE,
     remote_metadata_refusals,
     remote_metadata_warnings,
 )
-from ktui._adapters.client.protocol.acl_operation import AclOperation
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.client.protocol.topic_settings import topic_settings
-from ktui._adapters.client.types import TopicDescription
-from ktui._adapters.common.concurrency import in_background
-from ktui._adapters.common.errors import (
+from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.protocol.topic_settings import topic_settings
+from ktui.adapters.client.types import TopicDescription
+from ktui.adapters.common.concurrency import in_background
+from ktui.adapters.common.errors import (
     AdapterError,
     AuthorizationError,
     ConfigError,
     RequestError,
     UnknownOutcomeError,
 )
-from ktui._adapters.common.formats import counted
-from ktui._adapters.common.request_errors import kafka_error
-from ktui._adapters.common.shell_words import Positional
-from ktui._adapters.parsing.fields import (
+from ktui.adapters.common.formats import counted
+from ktui.adapters.common.request_errors import kafka_error
+from ktui.adapters.common.shell_words import Positional
+from ktui.adapters.parsing.fields import (
     Field,
     FieldTimeContext,
     parse_positive_number,
     parse_whole_number,
     split_lines,
 )
-from ktui._adapters.parsing.sizes import parse_size_bytes
-from ktui._adapters.records.partitioning.partitioners import DEFAULT_PARTITIONER, PARTITIONERS
-from ktui._adapters.records.writing.new_records import NewRecord, ProduceResult, line_prefix
-from ktui._adapters.records.writing.preparation import RecordPreparer
-from ktui._adapters.records.writing.record_sizes import (
+from ktui.adapters.parsing.sizes import parse_size_bytes
+from ktui.adapters.records.partitioning.partitioners import DEFAULT_PARTITIONER, PARTITIONERS
+from ktui.adapters.records.writing.new_records import NewRecord, ProduceResult, line_prefix
+from ktui.adapters.records.writing.preparation import RecordPreparer
+from ktui.adapters.records.writing.record_sizes import (
     JAVA_LIMIT,
     RecordTooLargeError,
     SizeLimit,
     record_size_limit,
 )
-from ktui._frozen import frozen
+from ktui.frozen import frozen
 
 Records = AsyncIterable[NewRecord | None]
 """A stream of records to produce.

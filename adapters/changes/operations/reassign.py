@@ -13,8 +13,8 @@ from functools import partial
 from pathlib import Path
 from typing import Final
 
-from ktui._adapters.changes.admin import AdminClient
-from ktui._adapters.changes.change import (
+from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.changes.change import (
     YES,
     Change,
     ChangeSubject,
@@ -23,58 +23,58 @@ from ktui._adapters.changes.change import (
     PermissionTemplate,
     SubjectKind,
 )
-from ktui._adapters.changes.evidence import ChangeEvidence, with_message
-from ktui._adapters.changes.operation import ApplyContext, Operation, PlanContext
-from ktui._adapters.changes.optional_reads import UNKNOWN, Unknown, best_effort, unknown_to_none
-from ktui._adapters.changes.plan import ChangePlan, ChangeStage, OutcomeState, PlanDraft
-from ktui._adapters.changes.preconditions import Findings, Precondition, Preconditions, safeguard
-from ktui._adapters.changes.reassignments.batched.disks import read_disks, require_room
-from ktui._adapters.changes.reassignments.batched.drain import describe_remaining, replicas_on, require_empty
-from ktui._adapters.changes.reassignments.batched.journal import RESUME_COMMAND, BatchSettings, MoveJournal
-from ktui._adapters.changes.reassignments.batched.journal_file import find_journal, unfinished_run_error
-from ktui._adapters.changes.reassignments.batched.outcome import interruption_text
-from ktui._adapters.changes.reassignments.batched.replica_order import restore_order, unordered_notes
-from ktui._adapters.changes.reassignments.batched.requests import name_log_dirs, send_reassignments
-from ktui._adapters.changes.reassignments.batched.runner import run_moves
-from ktui._adapters.changes.reassignments.batched.unclean_cancellation import check_replacement
-from ktui._adapters.changes.reassignments.batched.verdicts import name_partitions
-from ktui._adapters.changes.reassignments.broker_rates import ExistingRates, group_by_rate
-from ktui._adapters.changes.reassignments.completion import (
+from ktui.adapters.changes.evidence import ChangeEvidence, with_message
+from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
+from ktui.adapters.changes.optional_reads import UNKNOWN, Unknown, best_effort, unknown_to_none
+from ktui.adapters.changes.plan import ChangePlan, ChangeStage, OutcomeState, PlanDraft
+from ktui.adapters.changes.preconditions import Findings, Precondition, Preconditions, safeguard
+from ktui.adapters.changes.reassignments.batched.disks import read_disks, require_room
+from ktui.adapters.changes.reassignments.batched.drain import describe_remaining, replicas_on, require_empty
+from ktui.adapters.changes.reassignments.batched.journal import RESUME_COMMAND, BatchSettings, MoveJournal
+from ktui.adapters.changes.reassignments.batched.journal_file import find_journal, unfinished_run_error
+from ktui.adapters.changes.reassignments.batched.outcome import interruption_text
+from ktui.adapters.changes.reassignments.batched.replica_order import restore_order, unordered_notes
+from ktui.adapters.changes.reassignments.batched.requests import name_log_dirs, send_reassignments
+from ktui.adapters.changes.reassignments.batched.runner import run_moves
+from ktui.adapters.changes.reassignments.batched.unclean_cancellation import check_replacement
+from ktui.adapters.changes.reassignments.batched.verdicts import name_partitions
+from ktui.adapters.changes.reassignments.broker_rates import ExistingRates, group_by_rate
+from ktui.adapters.changes.reassignments.completion import (
     MisplacedPartitions,
     explain_misplaced,
     wait_for_reassignments,
 )
-from ktui._adapters.changes.reassignments.copy_size import copy_warnings
-from ktui._adapters.changes.reassignments.current_replicas import check_replicas_unchanged, fetch_replicas
-from ktui._adapters.changes.reassignments.fewer_replicas import check_fewer_replicas
-from ktui._adapters.changes.reassignments.hidden_replicas import HiddenReplicasWarning, check_hidden_replicas
-from ktui._adapters.changes.reassignments.move_throttle import (
+from ktui.adapters.changes.reassignments.copy_size import copy_warnings
+from ktui.adapters.changes.reassignments.current_replicas import check_replicas_unchanged, fetch_replicas
+from ktui.adapters.changes.reassignments.fewer_replicas import check_fewer_replicas
+from ktui.adapters.changes.reassignments.hidden_replicas import HiddenReplicasWarning, check_hidden_replicas
+from ktui.adapters.changes.reassignments.move_throttle import (
     ReassignmentThrottle,
     brokers_of_throttled_moves,
 )
-from ktui._adapters.changes.reassignments.progress import fetch_reassignments
-from ktui._adapters.changes.reassignments.replacement import replacement_warnings
-from ktui._adapters.changes.reassignments.request import (
+from ktui.adapters.changes.reassignments.progress import fetch_reassignments
+from ktui.adapters.changes.reassignments.replacement import replacement_warnings
+from ktui.adapters.changes.reassignments.request import (
     EMPTY_REASSIGNMENT_REQUEST,
     REASSIGN_FIELDS,
     ReassignmentRequest,
 )
-from ktui._adapters.changes.reassignments.rollback import (
+from ktui.adapters.changes.reassignments.rollback import (
     new_rollback_path,
     original_replicas,
     rollback_options,
     save_rollback_file,
 )
-from ktui._adapters.changes.reassignments.throttle import CLEAR_THROTTLE_COMMAND
-from ktui._adapters.changes.topics.warnings import brokers_with_verb
-from ktui._adapters.client.protocol.acl_operation import AclOperation
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.client.requests.reassignments import Reassignment
-from ktui._adapters.client.types import TopicPartition
-from ktui._adapters.cluster.health import PartitionClass
-from ktui._adapters.cluster.model import Mode
-from ktui._adapters.cluster.topics import TopicMap
-from ktui._adapters.common.errors import (
+from ktui.adapters.changes.reassignments.throttle import CLEAR_THROTTLE_COMMAND
+from ktui.adapters.changes.topics.warnings import brokers_with_verb
+from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.requests.reassignments import Reassignment
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.cluster.health import PartitionClass
+from ktui.adapters.cluster.model import Mode
+from ktui.adapters.cluster.topics import TopicMap
+from ktui.adapters.common.errors import (
     AdapterError,
     AuthorizationError,
     ConfigError,
@@ -82,13 +82,13 @@ from ktui._adapters.common.errors import (
     NothingToDoError,
     RequestError,
 )
-from ktui._adapters.common.formats import counted
-from ktui._adapters.common.request_errors import PreconditionError, kafka_error
-from ktui._adapters.common.suggestions import suggest
-from ktui._adapters.parsing.fields import Values
-from ktui._adapters.placement.model import DEFAULT_LIMIT, Move, PlacementPlan, Replicas
-from ktui._adapters.placement.notes import name_brokers
-from ktui._frozen import frozen
+from ktui.adapters.common.formats import counted
+from ktui.adapters.common.request_errors import PreconditionError, kafka_error
+from ktui.adapters.common.suggestions import suggest
+from ktui.adapters.parsing.fields import Values
+from ktui.adapters.placement.model import DEFAULT_LIMIT, Move, PlacementPlan, Replicas
+from ktui.adapters.placement.notes import name_brokers
+from ktui.frozen import frozen
 
 MAX_REASSIGNED_PARTITIONS: Final = 1_000
 """The maximum number of partitions that may start at once."""

@@ -9,28 +9,28 @@ from functools import partial
 from pathlib import PurePath
 from typing import Final
 
-from ktui._adapters.changes.change import DocumentedChange
-from ktui._adapters.changes.evidence import ChangeEvidence, Proof
-from ktui._adapters.changes.operation import ApplyContext, PlanContext
-from ktui._adapters.changes.optional_reads import best_effort, unknown_to_none
-from ktui._adapters.changes.plan import ChangePlan, PlanDraft
-from ktui._adapters.changes.schemas.schema_operation import SchemaChange, SchemaOperation
-from ktui._adapters.common.errors import ConfigError, NothingToDoError, RequestError
-from ktui._adapters.common.request_errors import PreconditionError
-from ktui._adapters.common.shell_words import Positional
-from ktui._adapters.common.text_files import parse_commented_json, read_text
-from ktui._adapters.parsing.fields import Field, Values
-from ktui._adapters.records.decoding.schema_files import is_avro_only
-from ktui._adapters.schemas.check import CandidateSchema, check_compatibility
-from ktui._adapters.schemas.references import parse_references
-from ktui._adapters.schemas.subjects import (
+from ktui.adapters.changes.change import DocumentedChange
+from ktui.adapters.changes.evidence import ChangeEvidence, Proof
+from ktui.adapters.changes.operation import ApplyContext, PlanContext
+from ktui.adapters.changes.optional_reads import best_effort, unknown_to_none
+from ktui.adapters.changes.plan import ChangePlan, PlanDraft
+from ktui.adapters.changes.schemas.schema_operation import SchemaChange, SchemaOperation
+from ktui.adapters.common.errors import ConfigError, NothingToDoError, RequestError
+from ktui.adapters.common.request_errors import PreconditionError
+from ktui.adapters.common.shell_words import Positional
+from ktui.adapters.common.text_files import parse_commented_json, read_text
+from ktui.adapters.parsing.fields import Field, Values
+from ktui.adapters.records.decoding.schema_files import is_avro_only
+from ktui.adapters.schemas.check import CandidateSchema, check_compatibility
+from ktui.adapters.schemas.references import parse_references
+from ktui.adapters.schemas.subjects import (
     NotInRegistryError,
     RegistryStatusError,
     SchemaReference,
     SchemaVersion,
     call_registry,
 )
-from ktui._frozen import frozen
+from ktui.frozen import frozen
 
 _TYPE_BY_EXTENSION: Final = {".avsc": "AVRO", ".json": "JSON", ".proto": "PROTOBUF"}
 

@@ -7,35 +7,35 @@ from dataclasses import replace
 from functools import partial
 from typing import Final
 
-from ktui._adapters.changes.change import PROMPTED_YES, DocumentedChange, PermissionTemplate, SubjectKind
-from ktui._adapters.changes.concurrent_reads import best_effort_each
-from ktui._adapters.changes.evidence import ChangeEvidence
-from ktui._adapters.changes.operation import ApplyContext, PlanContext
-from ktui._adapters.changes.operations.add_voter import add_voter_args
-from ktui._adapters.changes.optional_reads import UNKNOWN, best_effort, optional_reads_timeout
-from ktui._adapters.changes.plan import ChangePlan, PlanDraft
-from ktui._adapters.changes.quorum.voter_operation import (
+from ktui.adapters.changes.change import PROMPTED_YES, DocumentedChange, PermissionTemplate, SubjectKind
+from ktui.adapters.changes.concurrent_reads import best_effort_each
+from ktui.adapters.changes.evidence import ChangeEvidence
+from ktui.adapters.changes.operation import ApplyContext, PlanContext
+from ktui.adapters.changes.operations.add_voter import add_voter_args
+from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort, optional_reads_timeout
+from ktui.adapters.changes.plan import ChangePlan, PlanDraft
+from ktui.adapters.changes.quorum.voter_operation import (
     CONTROLLER_FIELD,
     VoterChange,
     VoterOperation,
     parse_directory_id,
 )
-from ktui._adapters.changes.quorum.voter_set import QuorumState, comparison_lines, format_ids
-from ktui._adapters.changes.shell import format_ktui_command
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.protocol.acl_operation import AclOperation
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.client.requests.broker_configs import describe_broker_configs
-from ktui._adapters.client.requests.raft_voters import remove_raft_voter
-from ktui._adapters.cluster.model import QuorumReplica
-from ktui._adapters.cluster.problems.quorum_replicas import replaced_voters, replacement_of
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.formats import plural
-from ktui._adapters.common.suggestions import suggest
-from ktui._adapters.parsing.fields import Field
-from ktui._adapters.polling.configured_controllers import BOOTSTRAP, VOTERS, configured_controllers
-from ktui._adapters.polling.poller import QUICK_TIMEOUT_S
-from ktui._frozen import frozen
+from ktui.adapters.changes.quorum.voter_set import QuorumState, comparison_lines, format_ids
+from ktui.adapters.changes.shell import format_ktui_command
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.requests.broker_configs import describe_broker_configs
+from ktui.adapters.client.requests.raft_voters import remove_raft_voter
+from ktui.adapters.cluster.model import QuorumReplica
+from ktui.adapters.cluster.problems.quorum_replicas import replaced_voters, replacement_of
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.formats import plural
+from ktui.adapters.common.suggestions import suggest
+from ktui.adapters.parsing.fields import Field
+from ktui.adapters.polling.configured_controllers import BOOTSTRAP, VOTERS, configured_controllers
+from ktui.adapters.polling.poller import QUICK_TIMEOUT_S
+from ktui.frozen import frozen
 
 _AUTO_JOIN: Final = "controller.quorum.auto.join.enable"
 

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from ktui._adapters.changes.change import DocumentedChange
-from ktui._adapters.changes.connectors.offsets_operation import (
+from ktui.adapters.changes.change import DocumentedChange
+from ktui.adapters.changes.connectors.offsets_operation import (
     ConnectorOffsetsChange,
     ConnectorOffsetsOperation,
     Offsets,

@@ -7,10 +7,10 @@ from dataclasses import asdict, replace
 from functools import partial
 from typing import Final
 
-from ktui._adapters.changes.admin import AdminClient
-from ktui._adapters.changes.change import YES, DocumentedChange, PermissionTemplate, SubjectKind
-from ktui._adapters.changes.groups import share_groups
-from ktui._adapters.changes.groups.coordinators import (
+from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.changes.change import YES, DocumentedChange, PermissionTemplate, SubjectKind
+from ktui.adapters.changes.groups import share_groups
+from ktui.adapters.changes.groups.coordinators import (
     ACTIVE_GROUP_CODES,
     CurrentGroup,
     fetch_group_or_new,
@@ -19,15 +19,15 @@ from ktui._adapters.changes.groups.coordinators import (
     reject_active_group,
     require_group,
 )
-from ktui._adapters.changes.groups.offsets_file import read_offsets
-from ktui._adapters.changes.groups.offsets_operation import OffsetsOperation
-from ktui._adapters.changes.groups.partition_reads import (
+from ktui.adapters.changes.groups.offsets_file import read_offsets
+from ktui.adapters.changes.groups.offsets_operation import OffsetsOperation
+from ktui.adapters.changes.groups.partition_reads import (
     preview_next_records,
     record_to_skip,
     summarize_record,
 )
-from ktui._adapters.changes.groups.recent_commits import overwrite_warnings
-from ktui._adapters.changes.groups.reset_change import (
+from ktui.adapters.changes.groups.recent_commits import overwrite_warnings
+from ktui.adapters.changes.groups.reset_change import (
     RESET_FIELDS,
     TARGETS_WITH_VALUE,
     PlannedOffset,
@@ -35,37 +35,37 @@ from ktui._adapters.changes.groups.reset_change import (
     ResetTarget,
     reset_from_file,
 )
-from ktui._adapters.changes.groups.streams_state import streams_state_warnings
-from ktui._adapters.changes.mistaken_timestamps import reject_timestamp_offset
-from ktui._adapters.changes.offsets_at_time import require_offsets_at_time
-from ktui._adapters.changes.operation import PlanContext
-from ktui._adapters.changes.optional_reads import best_effort, unknown_to_none
-from ktui._adapters.changes.outdated_plans import outdated_plan_error
-from ktui._adapters.changes.plan import ChangePlan, PlanDraft
-from ktui._adapters.changes.preconditions import Precondition, Preconditions
-from ktui._adapters.changes.topic_checks import require_topic, topic_recreated_error
-from ktui._adapters.client.client import all_values, known_values
-from ktui._adapters.client.confirmation.topics import doubt_warnings, undisputed
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.connections.link import Link
-from ktui._adapters.client.leaders import LeaderMap
-from ktui._adapters.client.protocol.acl_operation import AclOperation
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.client.requests.change_result import ChangeResult
-from ktui._adapters.client.types import OffsetSpec, TopicDescription, TopicPartition
-from ktui._adapters.common.concurrency import gather_pair
-from ktui._adapters.common.errors import ConfigError, RequestError
-from ktui._adapters.common.formats import counted, first_few
-from ktui._adapters.common.request_errors import kafka_error
-from ktui._adapters.common.shell_words import Positional
-from ktui._adapters.common.suggestions import STATUS
-from ktui._adapters.dlq.masks import DeadLetterMasks
-from ktui._adapters.groups.requests.commit_offsets import commit_offsets
-from ktui._adapters.groups.requests.share_offsets import alter_share_offsets
-from ktui._adapters.parsing.fields import Values, ZonedTimestamp
-from ktui._adapters.parsing.timestamps import future_time_warning, iso_utc
-from ktui._adapters.records.record import Record
-from ktui._frozen import frozen
+from ktui.adapters.changes.groups.streams_state import streams_state_warnings
+from ktui.adapters.changes.mistaken_timestamps import reject_timestamp_offset
+from ktui.adapters.changes.offsets_at_time import require_offsets_at_time
+from ktui.adapters.changes.operation import PlanContext
+from ktui.adapters.changes.optional_reads import best_effort, unknown_to_none
+from ktui.adapters.changes.outdated_plans import outdated_plan_error
+from ktui.adapters.changes.plan import ChangePlan, PlanDraft
+from ktui.adapters.changes.preconditions import Precondition, Preconditions
+from ktui.adapters.changes.topic_checks import require_topic, topic_recreated_error
+from ktui.adapters.client.client import all_values, known_values
+from ktui.adapters.client.confirmation.topics import doubt_warnings, undisputed
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.leaders import LeaderMap
+from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.requests.change_result import ChangeResult
+from ktui.adapters.client.types import OffsetSpec, TopicDescription, TopicPartition
+from ktui.adapters.common.concurrency import gather_pair
+from ktui.adapters.common.errors import ConfigError, RequestError
+from ktui.adapters.common.formats import counted, first_few
+from ktui.adapters.common.request_errors import kafka_error
+from ktui.adapters.common.shell_words import Positional
+from ktui.adapters.common.suggestions import STATUS
+from ktui.adapters.dlq.masks import DeadLetterMasks
+from ktui.adapters.groups.requests.commit_offsets import commit_offsets
+from ktui.adapters.groups.requests.share_offsets import alter_share_offsets
+from ktui.adapters.parsing.fields import Values, ZonedTimestamp
+from ktui.adapters.parsing.timestamps import future_time_warning, iso_utc
+from ktui.adapters.records.record import Record
+from ktui.frozen import frozen
 
 _MAX_PLAN_LINES: Final = 200
 _MAX_NAMED_PARTITIONS: Final = 5

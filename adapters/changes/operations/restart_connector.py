@@ -4,15 +4,15 @@ from __future__ import annotations
 
 from functools import partial
 
-from ktui._adapters.changes.change import DocumentedChange
-from ktui._adapters.changes.connectors.connector_operation import ConnectorChange
-from ktui._adapters.changes.connectors.running_operation import RunningOperation
-from ktui._adapters.changes.evidence import Proof
-from ktui._adapters.changes.operation import ApplyContext
-from ktui._adapters.changes.optional_reads import UNKNOWN, best_effort
-from ktui._adapters.changes.plan import ChangePlan
-from ktui._adapters.common.errors import AdapterError, NothingToDoError
-from ktui._adapters.connectors.model import Connector
+from ktui.adapters.changes.change import DocumentedChange
+from ktui.adapters.changes.connectors.connector_operation import ConnectorChange
+from ktui.adapters.changes.connectors.running_operation import RunningOperation
+from ktui.adapters.changes.evidence import Proof
+from ktui.adapters.changes.operation import ApplyContext
+from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort
+from ktui.adapters.changes.plan import ChangePlan
+from ktui.adapters.common.errors import AdapterError, NothingToDoError
+from ktui.adapters.connectors.model import Connector
 
 
 class RestartConnector(ConnectorChange):

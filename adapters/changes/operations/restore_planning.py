@@ -8,24 +8,24 @@ from dataclasses import replace
 from datetime import UTC
 from typing import Final
 
-from ktui._adapters.backups.backup import backup_warnings
-from ktui._adapters.backups.group_offsets import TopicGroups, read_topic_groups
-from ktui._adapters.backups.retention import cleanup_policies
-from ktui._adapters.backups.verification import VerifiedBackup
-from ktui._adapters.changes.dry_run import (
+from ktui.adapters.backups.backup import backup_warnings
+from ktui.adapters.backups.group_offsets import TopicGroups, read_topic_groups
+from ktui.adapters.backups.retention import cleanup_policies
+from ktui.adapters.backups.verification import VerifiedBackup
+from ktui.adapters.changes.dry_run import (
     ONE_PARTITION,
     is_validation_charged,
     lack_of_verdict,
     validation_obstacle,
 )
-from ktui._adapters.changes.groups.recent_commits import overwrite_warnings
-from ktui._adapters.changes.guard import GuardName, GuardRefusal
-from ktui._adapters.changes.inherited_configs import read_new_topic_defaults
-from ktui._adapters.changes.operation import PlanContext
-from ktui._adapters.changes.operations.create_topic import CreateTopicOperation
-from ktui._adapters.changes.optional_reads import best_effort, unknown_to_none
-from ktui._adapters.changes.plan import PlanDraft
-from ktui._adapters.changes.restores.consequences import (
+from ktui.adapters.changes.groups.recent_commits import overwrite_warnings
+from ktui.adapters.changes.guard import GuardName, GuardRefusal
+from ktui.adapters.changes.inherited_configs import read_new_topic_defaults
+from ktui.adapters.changes.operation import PlanContext
+from ktui.adapters.changes.operations.create_topic import CreateTopicOperation
+from ktui.adapters.changes.optional_reads import best_effort, unknown_to_none
+from ktui.adapters.changes.plan import PlanDraft
+from ktui.adapters.changes.restores.consequences import (
     append_time_advice,
     group_names,
     loses_append_time,
@@ -33,29 +33,29 @@ from ktui._adapters.changes.restores.consequences import (
     restored_group_warnings,
     skipped_group_warnings,
 )
-from ktui._adapters.changes.restores.request import (
+from ktui.adapters.changes.restores.request import (
     CREATE_TIME,
     LOG_APPEND_TIME,
     TIMESTAMP_TYPE,
     RestoreTarget,
     RestoreTopic,
 )
-from ktui._adapters.changes.restores.target import (
+from ktui.adapters.changes.restores.target import (
     find_conflicts,
     read_topic_state,
     require_inactive_group,
     unusable_reason,
 )
-from ktui._adapters.changes.topic_spec import CreateTopic
-from ktui._adapters.client.confirmation.topics import doubt_warnings
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.client.types import TopicDescription
-from ktui._adapters.cluster.min_isr import min_isr_strictness
-from ktui._adapters.cluster.topic_names import is_internal_name
-from ktui._adapters.common.errors import AuthorizationError, RequestError
-from ktui._adapters.common.formats import counted, format_size
-from ktui._adapters.parsing.timestamps import format_timestamp_ms
+from ktui.adapters.changes.topic_spec import CreateTopic
+from ktui.adapters.client.confirmation.topics import doubt_warnings
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.types import TopicDescription
+from ktui.adapters.cluster.min_isr import min_isr_strictness
+from ktui.adapters.cluster.topic_names import is_internal_name
+from ktui.adapters.common.errors import AuthorizationError, RequestError
+from ktui.adapters.common.formats import counted, format_size
+from ktui.adapters.parsing.timestamps import format_timestamp_ms
 
 _CREATE: Final = CreateTopicOperation()
 _UNKNOWN_CONFIG: Final = re.compile(r"Unknown topic config name: ([\w.]*\w)")

@@ -9,43 +9,43 @@ from dataclasses import replace
 from functools import partial
 from typing import Final
 
-from ktui._adapters.backups.backup import FAILOVER_TIMEOUTS
-from ktui._adapters.backups.batch_limits import sufficient_limit
-from ktui._adapters.backups.upload import Upload
-from ktui._adapters.changes.evidence import ChangeEvidence, Proof, acknowledged_evidence
-from ktui._adapters.changes.groups.offsets_file import format_offsets_csv
-from ktui._adapters.changes.groups.reset_change import PlannedOffset, ResetOffsets, ResetTarget
-from ktui._adapters.changes.guard import GuardName
-from ktui._adapters.changes.operation import ApplyContext
-from ktui._adapters.changes.operations.alter_config import AlterConfig, AlterConfigOperation
-from ktui._adapters.changes.operations.create_topic import CreateTopicOperation
-from ktui._adapters.changes.operations.reset_offsets import ResetOffsetsOperation
-from ktui._adapters.changes.optional_reads import UNKNOWN, best_effort
-from ktui._adapters.changes.plan import ChangePlan
-from ktui._adapters.changes.restores.consequences import append_time_advice, loses_append_time
-from ktui._adapters.changes.restores.request import (
+from ktui.adapters.backups.backup import FAILOVER_TIMEOUTS
+from ktui.adapters.backups.batch_limits import sufficient_limit
+from ktui.adapters.backups.upload import Upload
+from ktui.adapters.changes.evidence import ChangeEvidence, Proof, acknowledged_evidence
+from ktui.adapters.changes.groups.offsets_file import format_offsets_csv
+from ktui.adapters.changes.groups.reset_change import PlannedOffset, ResetOffsets, ResetTarget
+from ktui.adapters.changes.guard import GuardName
+from ktui.adapters.changes.operation import ApplyContext
+from ktui.adapters.changes.operations.alter_config import AlterConfig, AlterConfigOperation
+from ktui.adapters.changes.operations.create_topic import CreateTopicOperation
+from ktui.adapters.changes.operations.reset_offsets import ResetOffsetsOperation
+from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort
+from ktui.adapters.changes.plan import ChangePlan
+from ktui.adapters.changes.restores.consequences import append_time_advice, loses_append_time
+from ktui.adapters.changes.restores.request import (
     LOG_APPEND_TIME,
     RETRY_ADVICE,
     TIMESTAMP_TYPE,
     RestoreTopic,
 )
-from ktui._adapters.changes.restores.target import (
+from ktui.adapters.changes.restores.target import (
     TopicState,
     find_conflicts,
     read_ranges,
     read_topic_state,
     unusable_reason,
 )
-from ktui._adapters.changes.shell import format_ktui_command
-from ktui._adapters.changes.topic_checks import require_topic
-from ktui._adapters.changes.topics.configs import ConfigOwner
-from ktui._adapters.client.producer import Producer
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.client.types import OffsetRange, TopicDescription, TopicPartition
-from ktui._adapters.common.atomic_file import write_atomically
-from ktui._adapters.common.errors import AdapterError, AuthorizationError, GuardError, RequestError
-from ktui._adapters.common.formats import counted
-from ktui._adapters.common.shell_words import Positional
+from ktui.adapters.changes.shell import format_ktui_command
+from ktui.adapters.changes.topic_checks import require_topic
+from ktui.adapters.changes.topics.configs import ConfigOwner
+from ktui.adapters.client.producer import Producer
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.types import OffsetRange, TopicDescription, TopicPartition
+from ktui.adapters.common.atomic_file import write_atomically
+from ktui.adapters.common.errors import AdapterError, AuthorizationError, GuardError, RequestError
+from ktui.adapters.common.formats import counted
+from ktui.adapters.common.shell_words import Positional
 
 _EXCEEDED_LIMITS: Final[Mapping[int, str]] = {
     ErrorCode.MESSAGE_TOO_LARGE: "max.message.bytes",

@@ -8,8 +8,8 @@ from __future__ import annotations
 from collections.abc import Mapping
 from functools import partial
 
-from ktui._adapters.changes.admin import AdminClient
-from ktui._adapters.changes.change import (
+from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.changes.change import (
     YES,
     ChangeSubject,
     DocumentedChange,
@@ -17,17 +17,17 @@ from ktui._adapters.changes.change import (
     PermissionTemplate,
     SubjectKind,
 )
-from ktui._adapters.changes.evidence import ChangeEvidence
-from ktui._adapters.changes.guard import GuardName
-from ktui._adapters.changes.operation import ApplyContext, Operation, PlanContext
-from ktui._adapters.changes.plan import ChangePlan, ChangeStage, PlanDraft
-from ktui._adapters.changes.preconditions import Precondition, Preconditions
-from ktui._adapters.changes.restores.request import RESTORE_FIELDS, RETRY_ADVICE, RestoreTopic
-from ktui._adapters.changes.topic_spec import CreateTopic, parse_configs, validate_create_topic
-from ktui._adapters.client.protocol.acl_operation import AclOperation
-from ktui._adapters.common.errors import ConfigError, GuardError
-from ktui._adapters.common.shell_words import Positional
-from ktui._adapters.parsing.fields import Values
+from ktui.adapters.changes.evidence import ChangeEvidence
+from ktui.adapters.changes.guard import GuardName
+from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
+from ktui.adapters.changes.plan import ChangePlan, ChangeStage, PlanDraft
+from ktui.adapters.changes.preconditions import Precondition, Preconditions
+from ktui.adapters.changes.restores.request import RESTORE_FIELDS, RETRY_ADVICE, RestoreTopic
+from ktui.adapters.changes.topic_spec import CreateTopic, parse_configs, validate_create_topic
+from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.common.errors import ConfigError, GuardError
+from ktui.adapters.common.shell_words import Positional
+from ktui.adapters.parsing.fields import Values
 
 
 class RestoreTopicOperation(Operation[RestoreTopic]):
@@ -94,8 +94,8 @@ class RestoreTopicOperation(Operation[RestoreTopic]):
         )
 
     async def plan(self, context: PlanContext, change: RestoreTopic) -> PlanDraft:
-        from ktui._adapters.backups.verification import verify_backup
-        from ktui._adapters.changes.operations.restore_planning import RestorePlanner
+        from ktui.adapters.backups.verification import verify_backup
+        from ktui.adapters.changes.operations.restore_planning import RestorePlanner
 
         backup = change.backup or await verify_backup(change.file)
         change = change.with_backup(backup)
@@ -122,8 +122,8 @@ class RestoreTopicOperation(Operation[RestoreTopic]):
         }
 
     def preconditions(self, change: RestoreTopic) -> Preconditions:
-        from ktui._adapters.backups.file_reader import file_stamp
-        from ktui._adapters.changes.restores.target import require_inactive_group
+        from ktui.adapters.backups.file_reader import file_stamp
+        from ktui.adapters.changes.restores.target import require_inactive_group
 
         async def require_same_file(_: AdminClient) -> None:
             if file_stamp(change.file) != stamp:
@@ -141,6 +141,6 @@ class RestoreTopicOperation(Operation[RestoreTopic]):
         return f"Interrupted: {change.topic} may lack records, configs or group offsets. {RETRY_ADVICE}"
 
     async def apply(self, context: ApplyContext, plan: ChangePlan, change: RestoreTopic) -> ChangeEvidence:
-        from ktui._adapters.changes.operations.restore_steps import RestoreRun
+        from ktui.adapters.changes.operations.restore_steps import RestoreRun
 
         return await RestoreRun(context, plan, change).run()

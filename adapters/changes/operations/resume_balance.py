@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator, Mapping
 from dataclasses import asdict, field, replace
 
-from ktui._adapters.changes.change import Change, DocumentedChange, PermissionRequirement
-from ktui._adapters.changes.evidence import ChangeEvidence
-from ktui._adapters.changes.operation import ApplyContext, PlanContext
-from ktui._adapters.changes.plan import ChangePlan, PlanDraft
-from ktui._adapters.changes.reassignments.balance_operation import (
+from ktui.adapters.changes.change import Change, DocumentedChange, PermissionRequirement
+from ktui.adapters.changes.evidence import ChangeEvidence
+from ktui.adapters.changes.operation import ApplyContext, PlanContext
+from ktui.adapters.changes.plan import ChangePlan, PlanDraft
+from ktui.adapters.changes.reassignments.balance_operation import (
     BALANCE_PERMISSIONS,
     UNDO,
     UNTHROTTLED_PERMISSIONS,
@@ -22,13 +22,13 @@ from ktui._adapters.changes.reassignments.balance_operation import (
     pace_warnings,
     require_journal,
 )
-from ktui._adapters.changes.reassignments.balance_request import PACE_FIELDS, RequestedSettings, settings_args
-from ktui._adapters.changes.reassignments.batched.journal import BatchSettings, MoveJournal
-from ktui._adapters.changes.reassignments.batched.runner import run_moves
-from ktui._adapters.common.formats import counted
-from ktui._adapters.parsing.fields import Values
-from ktui._adapters.placement.model import Move
-from ktui._frozen import frozen
+from ktui.adapters.changes.reassignments.balance_request import PACE_FIELDS, RequestedSettings, settings_args
+from ktui.adapters.changes.reassignments.batched.journal import BatchSettings, MoveJournal
+from ktui.adapters.changes.reassignments.batched.runner import run_moves
+from ktui.adapters.common.formats import counted
+from ktui.adapters.parsing.fields import Values
+from ktui.adapters.placement.model import Move
+from ktui.frozen import frozen
 
 
 @frozen

@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from typing import Final
 
-from ktui._adapters.changes.change import DocumentedChange
-from ktui._adapters.changes.connectors.connector_operation import ConnectorChange, ConnectorOperation
-from ktui._adapters.changes.connectors.running_operation import wait_until_settled
-from ktui._adapters.changes.evidence import ChangeEvidence
-from ktui._adapters.changes.operation import ApplyContext
-from ktui._adapters.changes.plan import ChangePlan
-from ktui._adapters.connectors.model import PAUSED, STOPPED, TRANSIENT_STATES, Connector
+from ktui.adapters.changes.change import DocumentedChange
+from ktui.adapters.changes.connectors.connector_operation import ConnectorChange, ConnectorOperation
+from ktui.adapters.changes.connectors.running_operation import wait_until_settled
+from ktui.adapters.changes.evidence import ChangeEvidence
+from ktui.adapters.changes.operation import ApplyContext
+from ktui.adapters.changes.plan import ChangePlan
+from ktui.adapters.connectors.model import PAUSED, STOPPED, TRANSIENT_STATES, Connector
 
 _STILL_FAILED: Final = "The connector or one of its tasks has failed and will not run until it is restarted."
 

@@ -10,8 +10,8 @@ from dataclasses import replace
 from functools import partial
 from typing import Final
 
-from ktui._adapters.changes.admin import AdminClient
-from ktui._adapters.changes.change import (
+from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.changes.change import (
     YES,
     ChangeSubject,
     DocumentedChange,
@@ -19,9 +19,9 @@ from ktui._adapters.changes.change import (
     PermissionTemplate,
     SubjectKind,
 )
-from ktui._adapters.changes.dlq import plan_text
-from ktui._adapters.changes.dlq.lost_deliveries import find_lost_deliveries
-from ktui._adapters.changes.dlq.selection import (
+from ktui.adapters.changes.dlq import plan_text
+from ktui.adapters.changes.dlq.lost_deliveries import find_lost_deliveries
+from ktui.adapters.changes.dlq.selection import (
     DEFAULT_SEND_RATE,
     DEFAULT_TRIAL_WAIT_S,
     SendBack,
@@ -29,19 +29,19 @@ from ktui._adapters.changes.dlq.selection import (
     SendBackSelection,
     select_dead_letters,
 )
-from ktui._adapters.changes.dlq.sender import RESUME_HINT, DeadLetterSender
-from ktui._adapters.changes.evidence import ChangeEvidence, acknowledged_evidence
-from ktui._adapters.changes.groups.readers import read_consumers
-from ktui._adapters.changes.operation import ApplyContext, Operation, PlanContext
-from ktui._adapters.changes.plan import ChangePlan, ChangeStage, PlanDraft
-from ktui._adapters.changes.preconditions import Precondition, Preconditions
-from ktui._adapters.changes.topic_checks import require_topic
-from ktui._adapters.changes.topics.remote_metadata import remote_metadata_warnings
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.protocol.acl_operation import AclOperation
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.client.requests.produce import may_write_to
-from ktui._adapters.common.errors import (
+from ktui.adapters.changes.dlq.sender import RESUME_HINT, DeadLetterSender
+from ktui.adapters.changes.evidence import ChangeEvidence, acknowledged_evidence
+from ktui.adapters.changes.groups.readers import read_consumers
+from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
+from ktui.adapters.changes.plan import ChangePlan, ChangeStage, PlanDraft
+from ktui.adapters.changes.preconditions import Precondition, Preconditions
+from ktui.adapters.changes.topic_checks import require_topic
+from ktui.adapters.changes.topics.remote_metadata import remote_metadata_warnings
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.requests.produce import may_write_to
+from ktui.adapters.common.errors import (
     AdapterError,
     ConfigError,
     NoResponseError,
@@ -50,21 +50,21 @@ from ktui._adapters.common.errors import (
     RequestError,
     UnknownOutcomeError,
 )
-from ktui._adapters.common.formats import counted
-from ktui._adapters.common.masking import Masks
-from ktui._adapters.common.request_errors import kafka_error
-from ktui._adapters.common.shell_words import Positional
-from ktui._adapters.common.suggestions import suggest
-from ktui._adapters.dlq.journal import (
+from ktui.adapters.common.formats import counted
+from ktui.adapters.common.masking import Masks
+from ktui.adapters.common.request_errors import kafka_error
+from ktui.adapters.common.shell_words import Positional
+from ktui.adapters.common.suggestions import suggest
+from ktui.adapters.dlq.journal import (
     BatchOutcome,
     Journal,
     check_batch_outcome,
     journal_path,
     read_journal,
 )
-from ktui._adapters.dlq.topic_log import TopicLog
-from ktui._adapters.parsing.fields import Field, FieldTimeContext, parse_whole_number
-from ktui._adapters.records.partitioning.partitioners import PARTITIONERS
+from ktui.adapters.dlq.topic_log import TopicLog
+from ktui.adapters.parsing.fields import Field, FieldTimeContext, parse_whole_number
+from ktui.adapters.records.partitioning.partitioners import PARTITIONERS
 
 _CAUSE_ID_PATTERN: Final = re.compile("[0-9a-f]{8}")
 _POSITION_PATTERN: Final = re.compile("([0-9]{1,9}):([0-9]{1,18})")

@@ -5,20 +5,20 @@ from __future__ import annotations
 from dataclasses import replace
 from functools import partial
 
-from ktui._adapters.changes.change import YES, Confirmation, DocumentedChange
-from ktui._adapters.changes.evidence import ChangeEvidence, Proof
-from ktui._adapters.changes.operation import ApplyContext, PlanContext
-from ktui._adapters.changes.plan import ChangePlan, PlanDraft
-from ktui._adapters.changes.preconditions import Preconditions, unchanged
-from ktui._adapters.changes.schemas.schema_operation import ALL_SUBJECTS, SchemaChange, SchemaOperation
-from ktui._adapters.changes.shell import format_ktui_command
-from ktui._adapters.common.errors import ConfigError, NothingToDoError
-from ktui._adapters.common.request_errors import PreconditionError
-from ktui._adapters.common.shell_words import Positional
-from ktui._adapters.parsing.fields import Field, Values
-from ktui._adapters.schemas.compatibility_levels import COMPATIBILITY_LEVELS, INHERITED, NO_COMPATIBILITY
-from ktui._adapters.schemas.subjects import NotInRegistryError, RegistryStatusError, call_registry
-from ktui._frozen import frozen
+from ktui.adapters.changes.change import YES, Confirmation, DocumentedChange
+from ktui.adapters.changes.evidence import ChangeEvidence, Proof
+from ktui.adapters.changes.operation import ApplyContext, PlanContext
+from ktui.adapters.changes.plan import ChangePlan, PlanDraft
+from ktui.adapters.changes.preconditions import Preconditions, unchanged
+from ktui.adapters.changes.schemas.schema_operation import ALL_SUBJECTS, SchemaChange, SchemaOperation
+from ktui.adapters.changes.shell import format_ktui_command
+from ktui.adapters.common.errors import ConfigError, NothingToDoError
+from ktui.adapters.common.request_errors import PreconditionError
+from ktui.adapters.common.shell_words import Positional
+from ktui.adapters.parsing.fields import Field, Values
+from ktui.adapters.schemas.compatibility_levels import COMPATIBILITY_LEVELS, INHERITED, NO_COMPATIBILITY
+from ktui.adapters.schemas.subjects import NotInRegistryError, RegistryStatusError, call_registry
+from ktui.frozen import frozen
 
 
 @frozen

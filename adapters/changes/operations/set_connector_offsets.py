@@ -5,17 +5,17 @@ from __future__ import annotations
 import json
 from collections.abc import Iterator
 
-from ktui._adapters.changes.change import DocumentedChange
-from ktui._adapters.changes.connectors.connector_operation import CONNECTOR
-from ktui._adapters.changes.connectors.offsets_operation import (
+from ktui.adapters.changes.change import DocumentedChange
+from ktui.adapters.changes.connectors.connector_operation import CONNECTOR
+from ktui.adapters.changes.connectors.offsets_operation import (
     ConnectorOffsetsChange,
     ConnectorOffsetsOperation,
     Offsets,
 )
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.common.secret import Secret
-from ktui._adapters.connectors.offsets import merge_offsets, parse_offsets, read_offsets
-from ktui._adapters.parsing.fields import Field, Values
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.common.secret import Secret
+from ktui.adapters.connectors.offsets import merge_offsets, parse_offsets, read_offsets
+from ktui.adapters.parsing.fields import Field, Values
 
 
 class SetConnectorOffsets(ConnectorOffsetsChange):

@@ -8,8 +8,8 @@ from difflib import get_close_matches
 from functools import partial
 from typing import Final
 
-from ktui._adapters.changes.admin import AdminClient
-from ktui._adapters.changes.change import (
+from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.changes.change import (
     YES,
     Change,
     ChangeSubject,
@@ -17,8 +17,8 @@ from ktui._adapters.changes.change import (
     PermissionTemplate,
     SubjectKind,
 )
-from ktui._adapters.changes.evidence import ChangeEvidence, Proof
-from ktui._adapters.changes.loggers import (
+from ktui.adapters.changes.evidence import ChangeEvidence, Proof
+from ktui.adapters.changes.loggers import (
     INHERIT,
     LEVELS,
     ROOT,
@@ -27,21 +27,21 @@ from ktui._adapters.changes.loggers import (
     matches_parent,
     read_loggers,
 )
-from ktui._adapters.changes.operation import ApplyContext, Operation, PlanContext
-from ktui._adapters.changes.plan import ChangePlan, PlanDraft
-from ktui._adapters.changes.refusals import refusal_error
-from ktui._adapters.changes.shell import format_ktui_command
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.protocol.acl_operation import AclOperation
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.client.requests.broker_loggers import alter_logger
-from ktui._adapters.common.errors import ConfigError, NothingToDoError
-from ktui._adapters.common.formats import counted
-from ktui._adapters.common.request_errors import kafka_error
-from ktui._adapters.parsing.duration_text import format_exact_duration
-from ktui._adapters.parsing.durations import parse_duration_ms
-from ktui._adapters.parsing.fields import Field, FieldTimeContext, parse_whole_number
-from ktui._frozen import frozen
+from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
+from ktui.adapters.changes.plan import ChangePlan, PlanDraft
+from ktui.adapters.changes.refusals import refusal_error
+from ktui.adapters.changes.shell import format_ktui_command
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.requests.broker_loggers import alter_logger
+from ktui.adapters.common.errors import ConfigError, NothingToDoError
+from ktui.adapters.common.formats import counted
+from ktui.adapters.common.request_errors import kafka_error
+from ktui.adapters.parsing.duration_text import format_exact_duration
+from ktui.adapters.parsing.durations import parse_duration_ms
+from ktui.adapters.parsing.fields import Field, FieldTimeContext, parse_whole_number
+from ktui.frozen import frozen
 
 MAX_DURATION_MS: Final = 86_400_000
 VERBOSE_LEVELS: Final = ("TRACE", "DEBUG")

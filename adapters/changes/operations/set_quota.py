@@ -6,15 +6,15 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import Final
 
-from ktui._adapters.acls.model import Quota
-from ktui._adapters.acls.quota_limits import BY_KEY, limits_text, quota_display_name
-from ktui._adapters.acls.quota_precedence import ADDRESS, USER, Entity, is_default_entity, overriding_quotas
-from ktui._adapters.changes.admin import AdminClient
-from ktui._adapters.changes.change import YES, DocumentedChange, PermissionTemplate, SubjectKind
-from ktui._adapters.changes.operation import PlanContext
-from ktui._adapters.changes.plan import PlanDraft
-from ktui._adapters.changes.quotas.kafka_command import kafka_quota_command
-from ktui._adapters.changes.quotas.quota_fields import (
+from ktui.adapters.acls.model import Quota
+from ktui.adapters.acls.quota_limits import BY_KEY, limits_text, quota_display_name
+from ktui.adapters.acls.quota_precedence import ADDRESS, USER, Entity, is_default_entity, overriding_quotas
+from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.changes.change import YES, DocumentedChange, PermissionTemplate, SubjectKind
+from ktui.adapters.changes.operation import PlanContext
+from ktui.adapters.changes.plan import PlanDraft
+from ktui.adapters.changes.quotas.kafka_command import kafka_quota_command
+from ktui.adapters.changes.quotas.quota_fields import (
     ENTITY_FIELDS,
     QUOTA_FIELDS,
     entity_from_values,
@@ -22,7 +22,7 @@ from ktui._adapters.changes.quotas.quota_fields import (
     quota_entity_args,
     quota_limit_args,
 )
-from ktui._adapters.changes.quotas.quota_operation import (
+from ktui.adapters.changes.quotas.quota_operation import (
     Limits,
     QuotaChange,
     QuotaOperation,
@@ -34,11 +34,11 @@ from ktui._adapters.changes.quotas.quota_operation import (
     per_broker_notes,
     quota_diff_lines,
 )
-from ktui._adapters.changes.shell import format_ktui_command
-from ktui._adapters.client.protocol.acl_operation import AclOperation
-from ktui._adapters.common.errors import ConfigError, NothingToDoError
-from ktui._adapters.parsing.fields import Values
-from ktui._frozen import frozen
+from ktui.adapters.changes.shell import format_ktui_command
+from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.common.errors import ConfigError, NothingToDoError
+from ktui.adapters.parsing.fields import Values
+from ktui.frozen import frozen
 
 _PRINCIPAL_PREFIX: Final = "User:"
 

@@ -7,12 +7,12 @@ from collections.abc import Collection, Iterator
 from dataclasses import field, replace
 from typing import Final
 
-from ktui._adapters.acls.requests.scram_users import SHA_512, derive_credential, set_credential
-from ktui._adapters.changes.change import YES, DocumentedChange, PermissionTemplate, SubjectKind
-from ktui._adapters.changes.operation import PlanContext
-from ktui._adapters.changes.plan import PlanDraft
-from ktui._adapters.changes.shell import format_ktui_command
-from ktui._adapters.changes.users.credentials import (
+from ktui.adapters.acls.requests.scram_users import SHA_512, derive_credential, set_credential
+from ktui.adapters.changes.change import YES, DocumentedChange, PermissionTemplate, SubjectKind
+from ktui.adapters.changes.operation import PlanContext
+from ktui.adapters.changes.plan import PlanDraft
+from ktui.adapters.changes.shell import format_ktui_command
+from ktui.adapters.changes.users.credentials import (
     MECHANISMS,
     USER,
     CredentialsChange,
@@ -22,15 +22,15 @@ from ktui._adapters.changes.users.credentials import (
     mechanism_options,
     parse_mechanism,
 )
-from ktui._adapters.client.connections.link import Link
-from ktui._adapters.client.protocol.acl_operation import AclOperation
-from ktui._adapters.client.requests.change_result import ChangeResult
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.common.secret import Secret
-from ktui._adapters.common.shell_words import Positional
-from ktui._adapters.common.suggestions import suggest
-from ktui._adapters.parsing.fields import Field, FieldTimeContext, parse_whole_number
-from ktui._frozen import frozen
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.client.requests.change_result import ChangeResult
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.common.secret import Secret
+from ktui.adapters.common.shell_words import Positional
+from ktui.adapters.common.suggestions import suggest
+from ktui.adapters.parsing.fields import Field, FieldTimeContext, parse_whole_number
+from ktui.frozen import frozen
 
 MIN_ITERATIONS: Final = 4_096
 MAX_ITERATIONS: Final = 16_384

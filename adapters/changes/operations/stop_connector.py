@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-from ktui._adapters.changes.change import DocumentedChange
-from ktui._adapters.changes.connectors.connector_operation import (
+from ktui.adapters.changes.change import DocumentedChange
+from ktui.adapters.changes.connectors.connector_operation import (
     CONFIRM_BY_NAME,
     ConnectorChange,
     ConnectorOperation,
 )
-from ktui._adapters.connectors.model import STOPPED, Connector
+from ktui.adapters.connectors.model import STOPPED, Connector
 
 
 class StopConnector(ConnectorChange):

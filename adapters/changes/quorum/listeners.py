@@ -7,17 +7,17 @@ from collections.abc import Iterable, Mapping
 from functools import partial
 from typing import Final
 
-from ktui._adapters.changes.admin import AdminClient
-from ktui._adapters.changes.concurrent_reads import best_effort_each
-from ktui._adapters.changes.optional_reads import UNKNOWN, best_effort, optional_reads_timeout
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.requests.broker_configs import describe_broker_configs
-from ktui._adapters.client.requests.describe_cluster import controllers_by_id
-from ktui._adapters.common.addresses import Address, parse_addresses
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.parsing.fields import FieldTimeContext
-from ktui._adapters.polling.controller_roles import ROLES, has_controller_role
-from ktui._adapters.upgrades.nodes import CONTROLLER_TIMEOUT_S
+from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.changes.concurrent_reads import best_effort_each
+from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort, optional_reads_timeout
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.requests.broker_configs import describe_broker_configs
+from ktui.adapters.client.requests.describe_cluster import controllers_by_id
+from ktui.adapters.common.addresses import Address, parse_addresses
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.parsing.fields import FieldTimeContext
+from ktui.adapters.polling.controller_roles import ROLES, has_controller_role
+from ktui.adapters.upgrades.nodes import CONTROLLER_TIMEOUT_S
 
 Listener = tuple[str, Address]
 _LISTENER: Final = re.compile(r"(\w+)://([^\s,/]+:[0-9]+)", re.ASCII)

@@ -7,27 +7,27 @@ from abc import abstractmethod
 from collections.abc import Awaitable, Mapping
 from typing import ClassVar, Final, TypeVar
 
-from ktui._adapters.changes.admin import AdminClient
-from ktui._adapters.changes.change import Change, ChangeSubject, SubjectKind
-from ktui._adapters.changes.evidence import ChangeEvidence, Proof
-from ktui._adapters.changes.guard import GuardName, GuardRefusal
-from ktui._adapters.changes.operation import ApplyContext, Operation, PlanContext
-from ktui._adapters.changes.optional_reads import UNKNOWN, Unknown
-from ktui._adapters.changes.outdated_plans import outdated_plan_error
-from ktui._adapters.changes.plan import ChangePlan
-from ktui._adapters.changes.preconditions import Findings, Precondition, Preconditions
-from ktui._adapters.changes.quorum.listeners import Listener, format_listeners
-from ktui._adapters.changes.quorum.voter_set import QuorumState, VoterSet, confirm_live_voters, read_quorum
-from ktui._adapters.changes.refusals import refusal_error
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.client.requests.change_result import ChangeResult
-from ktui._adapters.cluster.model import Mode, Quorum
-from ktui._adapters.cluster.problems.quorum_replicas import is_dynamic, replicas_of
-from ktui._adapters.common.errors import NoResponseError, RequestError
-from ktui._adapters.common.request_errors import kafka_error
-from ktui._adapters.common.suggestions import STATUS, suggest
-from ktui._adapters.parsing.fields import Field, FieldTimeContext, parse_whole_number
-from ktui._frozen import frozen
+from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.changes.change import Change, ChangeSubject, SubjectKind
+from ktui.adapters.changes.evidence import ChangeEvidence, Proof
+from ktui.adapters.changes.guard import GuardName, GuardRefusal
+from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
+from ktui.adapters.changes.optional_reads import UNKNOWN, Unknown
+from ktui.adapters.changes.outdated_plans import outdated_plan_error
+from ktui.adapters.changes.plan import ChangePlan
+from ktui.adapters.changes.preconditions import Findings, Precondition, Preconditions
+from ktui.adapters.changes.quorum.listeners import Listener, format_listeners
+from ktui.adapters.changes.quorum.voter_set import QuorumState, VoterSet, confirm_live_voters, read_quorum
+from ktui.adapters.changes.refusals import refusal_error
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.requests.change_result import ChangeResult
+from ktui.adapters.cluster.model import Mode, Quorum
+from ktui.adapters.cluster.problems.quorum_replicas import is_dynamic, replicas_of
+from ktui.adapters.common.errors import NoResponseError, RequestError
+from ktui.adapters.common.request_errors import kafka_error
+from ktui.adapters.common.suggestions import STATUS, suggest
+from ktui.adapters.parsing.fields import Field, FieldTimeContext, parse_whole_number
+from ktui.frozen import frozen
 
 STATIC_QUORUM: Final = (
     "the quorum is static, so controller.quorum.voters fixes its voters. Changing them requires a dynamic quorum "

@@ -6,14 +6,14 @@ import asyncio
 from collections.abc import Collection, Mapping
 from typing import Final
 
-from ktui._adapters.changes.admin import AdminClient
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.requests.describe_quorum import QuorumResponse, describe_quorum
-from ktui._adapters.cluster.model import ClusterSnapshot, Quorum
-from ktui._adapters.cluster.problems.controllers import quorum_majority
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.safe_to_stop.majority import MAX_CAUGHT_UP_AGE_S, controller_quorum
-from ktui._frozen import frozen
+from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.requests.describe_quorum import QuorumResponse, describe_quorum
+from ktui.adapters.cluster.model import ClusterSnapshot, Quorum
+from ktui.adapters.cluster.problems.controllers import quorum_majority
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.safe_to_stop.majority import MAX_CAUGHT_UP_AGE_S, controller_quorum
+from ktui.frozen import frozen
 
 _POLL_INTERVAL_S: Final = 0.2
 

@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Final
 
-from ktui._adapters.acls.quota_precedence import ADDRESS, CLIENT, KINDS, USER, Entity
-from ktui._adapters.changes.quotas.quota_fields import format_exact_quota
-from ktui._adapters.changes.quotas.quota_operation import Limits
+from ktui.adapters.acls.quota_precedence import ADDRESS, CLIENT, KINDS, USER, Entity
+from ktui.adapters.changes.quotas.quota_fields import format_exact_quota
+from ktui.adapters.changes.quotas.quota_operation import Limits
 
 _ENTITY_TYPES: Final = {USER: "users", CLIENT: "clients", ADDRESS: "ips"}
 

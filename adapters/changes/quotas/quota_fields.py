@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterator, Mapping
 from math import inf
 from typing import Final
 
-from ktui._adapters.acls.quota_limits import (
+from ktui.adapters.acls.quota_limits import (
     BY_KEY,
     CONNECTIONS,
     CONSUMER,
@@ -16,9 +16,9 @@ from ktui._adapters.acls.quota_limits import (
     REQUESTS,
     QuotaType,
 )
-from ktui._adapters.acls.quota_precedence import ADDRESS, CLIENT, KINDS, USER, Entity
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.parsing.fields import Field, FieldParser, FieldTimeContext, OneOf, Values, parse_byte_rate
+from ktui.adapters.acls.quota_precedence import ADDRESS, CLIENT, KINDS, USER, Entity
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.parsing.fields import Field, FieldParser, FieldTimeContext, OneOf, Values, parse_byte_rate
 
 NAMED: Final = "named"
 OTHERS: Final = "default"

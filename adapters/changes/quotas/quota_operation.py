@@ -8,9 +8,9 @@ from dataclasses import field
 from functools import partial
 from typing import ClassVar, Final, TypeVar
 
-from ktui._adapters.acls.model import Quota, quote_if_padded
-from ktui._adapters.acls.quota_limits import BY_KEY, quota_display_name, value_text
-from ktui._adapters.acls.quota_precedence import (
+from ktui.adapters.acls.model import Quota, quote_if_padded
+from ktui.adapters.acls.quota_limits import BY_KEY, quota_display_name, value_text
+from ktui.adapters.acls.quota_precedence import (
     ADDRESS,
     CLIENT,
     USER,
@@ -19,20 +19,20 @@ from ktui._adapters.acls.quota_precedence import (
     fallback_quotas,
     is_default_entity,
 )
-from ktui._adapters.acls.requests.client_quotas import alter_quota, describe_quotas
-from ktui._adapters.changes.admin import AdminClient
-from ktui._adapters.changes.change import Change, ChangeSubject, SubjectKind
-from ktui._adapters.changes.evidence import ChangeEvidence, Proof
-from ktui._adapters.changes.operation import ApplyContext, Operation
-from ktui._adapters.changes.plan import ChangePlan
-from ktui._adapters.changes.preconditions import Preconditions, unchanged
-from ktui._adapters.changes.quotas.quota_fields import check_entity
-from ktui._adapters.changes.refusals import refusal_error
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.requests.change_result import ChangeResult
-from ktui._adapters.common.errors import RequestError
-from ktui._adapters.common.formats import and_more
-from ktui._frozen import frozen
+from ktui.adapters.acls.requests.client_quotas import alter_quota, describe_quotas
+from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.changes.change import Change, ChangeSubject, SubjectKind
+from ktui.adapters.changes.evidence import ChangeEvidence, Proof
+from ktui.adapters.changes.operation import ApplyContext, Operation
+from ktui.adapters.changes.plan import ChangePlan
+from ktui.adapters.changes.preconditions import Preconditions, unchanged
+from ktui.adapters.changes.quotas.quota_fields import check_entity
+from ktui.adapters.changes.refusals import refusal_error
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.requests.change_result import ChangeResult
+from ktui.adapters.common.errors import RequestError
+from ktui.adapters.common.formats import and_more
+from ktui.frozen import frozen
 
 _MAX_LISTED_QUOTAS: Final = 5
 Limits = Mapping[str, float | None]

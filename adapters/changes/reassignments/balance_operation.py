@@ -8,25 +8,25 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import Final
 
-from ktui._adapters.changes.change import (
+from ktui.adapters.changes.change import (
     YES,
     ChangeSubject,
     PermissionRequirement,
     PermissionTemplate,
     SubjectKind,
 )
-from ktui._adapters.changes.operation import C, Operation, PlanContext
-from ktui._adapters.changes.plan import ChangeStage
-from ktui._adapters.changes.reassignments.batched.journal import BatchSettings, MoveJournal
-from ktui._adapters.changes.reassignments.batched.journal_file import find_journal
-from ktui._adapters.changes.reassignments.batched.meter import format_estimate
-from ktui._adapters.changes.reassignments.batched.outcome import interruption_text
-from ktui._adapters.changes.reassignments.broker_rates import ExistingRates, format_rate, lowest_rate
-from ktui._adapters.client.protocol.acl_operation import AclOperation
-from ktui._adapters.common.errors import NothingToDoError
-from ktui._adapters.common.formats import counted, format_size
-from ktui._adapters.common.suggestions import suggest
-from ktui._adapters.placement.model import Move
+from ktui.adapters.changes.operation import C, Operation, PlanContext
+from ktui.adapters.changes.plan import ChangeStage
+from ktui.adapters.changes.reassignments.batched.journal import BatchSettings, MoveJournal
+from ktui.adapters.changes.reassignments.batched.journal_file import find_journal
+from ktui.adapters.changes.reassignments.batched.meter import format_estimate
+from ktui.adapters.changes.reassignments.batched.outcome import interruption_text
+from ktui.adapters.changes.reassignments.broker_rates import ExistingRates, format_rate, lowest_rate
+from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.common.errors import NothingToDoError
+from ktui.adapters.common.formats import counted, format_size
+from ktui.adapters.common.suggestions import suggest
+from ktui.adapters.placement.model import Move
 
 BALANCE_PERMISSIONS: Final = (
     PermissionTemplate(AclOperation.DESCRIBE, SubjectKind.CLUSTER),

@@ -5,8 +5,8 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import Final
 
-from ktui._adapters.changes.reassignments.batched.journal import BatchSettings
-from ktui._adapters.parsing.fields import (
+from ktui.adapters.changes.reassignments.batched.journal import BatchSettings
+from ktui.adapters.parsing.fields import (
     Field,
     Values,
     parse_byte_rate,
@@ -14,7 +14,7 @@ from ktui._adapters.parsing.fields import (
     parse_positive_number,
     parse_whole_number,
 )
-from ktui._frozen import frozen
+from ktui.frozen import frozen
 
 DEFAULT_THROTTLE: Final = 50_000_000
 """The bytes per second per broker. That leaves over half of a 1 Gbit/s link or a basic cloud volume to clients."""

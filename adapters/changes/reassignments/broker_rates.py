@@ -5,15 +5,15 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator, Mapping
 from typing import Final, NamedTuple
 
-from ktui._adapters.changes.admin import AdminClient
-from ktui._adapters.changes.concurrent_reads import best_effort_each
-from ktui._adapters.changes.optional_reads import UNKNOWN
-from ktui._adapters.changes.reassignments.throttle import RATE_CONFIGS, ThrottleConfigs
-from ktui._adapters.changes.topics.configs import ConfigOwner, read_configs
-from ktui._adapters.changes.topics.warnings import brokers_with_verb
-from ktui._adapters.client.requests.config_values import ConfigSource
-from ktui._adapters.common.formats import format_throughput
-from ktui._frozen import frozen
+from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.changes.concurrent_reads import best_effort_each
+from ktui.adapters.changes.optional_reads import UNKNOWN
+from ktui.adapters.changes.reassignments.throttle import RATE_CONFIGS, ThrottleConfigs
+from ktui.adapters.changes.topics.configs import ConfigOwner, read_configs
+from ktui.adapters.changes.topics.warnings import brokers_with_verb
+from ktui.adapters.client.requests.config_values import ConfigSource
+from ktui.adapters.common.formats import format_throughput
+from ktui.frozen import frozen
 
 CHANGED_BY_OTHERS: Final = "left as found, because someone else changed or removed the throttle rate"
 

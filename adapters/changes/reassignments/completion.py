@@ -7,16 +7,16 @@ import time
 from collections.abc import Iterator, Mapping
 from typing import Final
 
-from ktui._adapters.changes.admin import AdminClient
-from ktui._adapters.changes.operation import ApplyContext
-from ktui._adapters.changes.optional_reads import UNKNOWN, Unknown, best_effort
-from ktui._adapters.changes.reassignments.move_throttle import ReassignmentThrottle
-from ktui._adapters.changes.reassignments.progress import fetch_reassignments
-from ktui._adapters.client.requests.reassignments import Reassignment
-from ktui._adapters.client.types import TopicPartition
-from ktui._adapters.common.errors import NoResponseError
-from ktui._adapters.common.formats import counted
-from ktui._adapters.placement.model import Replicas
+from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.changes.operation import ApplyContext
+from ktui.adapters.changes.optional_reads import UNKNOWN, Unknown, best_effort
+from ktui.adapters.changes.reassignments.move_throttle import ReassignmentThrottle
+from ktui.adapters.changes.reassignments.progress import fetch_reassignments
+from ktui.adapters.client.requests.reassignments import Reassignment
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.common.errors import NoResponseError
+from ktui.adapters.common.formats import counted
+from ktui.adapters.placement.model import Replicas
 
 _POLL_INTERVAL_FACTOR: Final = 5
 """The multiple of the usual poll interval that is used for reassignments, which are slow."""

@@ -7,14 +7,14 @@ from collections.abc import Collection, Mapping
 from functools import partial
 from typing import Final
 
-from ktui._adapters.changes.admin import AdminClient
-from ktui._adapters.changes.concurrent_reads import best_effort_each
-from ktui._adapters.changes.optional_reads import UNKNOWN
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.requests.log_dirs import LogDirs, describe_log_dirs
-from ktui._adapters.client.types import TopicPartition
-from ktui._adapters.common.formats import format_size
-from ktui._adapters.placement.model import Replicas
+from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.changes.concurrent_reads import best_effort_each
+from ktui.adapters.changes.optional_reads import UNKNOWN
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.requests.log_dirs import LogDirs, describe_log_dirs
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.common.formats import format_size
+from ktui.adapters.placement.model import Replicas
 
 _MAX_LISTED_BROKERS: Final = 5
 Placement = Mapping[TopicPartition, Replicas]

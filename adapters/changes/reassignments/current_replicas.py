@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Collection, Mapping
 
-from ktui._adapters.changes.admin import AdminClient
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.client.types import TopicPartition
-from ktui._adapters.common.request_errors import PreconditionError, kafka_error
-from ktui._adapters.placement.model import Replicas
+from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.common.request_errors import PreconditionError, kafka_error
+from ktui.adapters.placement.model import Replicas
 
 
 async def fetch_replicas(

@@ -5,16 +5,16 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator, Mapping
 from typing import Final
 
-from ktui._adapters.changes.admin import AdminClient
-from ktui._adapters.changes.guard import GuardName, GuardRefusal
-from ktui._adapters.changes.operation import PlanContext
-from ktui._adapters.changes.optional_reads import best_effort, unknown_to_none
-from ktui._adapters.changes.topics.warnings import min_isr_warning
-from ktui._adapters.client.types import TopicPartition
-from ktui._adapters.cluster.min_isr import min_isr_strictness
-from ktui._adapters.common.errors import RequestError
-from ktui._adapters.common.formats import first_few
-from ktui._adapters.placement.model import Replicas
+from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.changes.guard import GuardName, GuardRefusal
+from ktui.adapters.changes.operation import PlanContext
+from ktui.adapters.changes.optional_reads import best_effort, unknown_to_none
+from ktui.adapters.changes.topics.warnings import min_isr_warning
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.cluster.min_isr import min_isr_strictness
+from ktui.adapters.common.errors import RequestError
+from ktui.adapters.common.formats import first_few
+from ktui.adapters.placement.model import Replicas
 
 _MIN_ISR: Final = "min.insync.replicas"
 _MAX_NAMED_TOPICS: Final = 3

@@ -10,13 +10,13 @@ from collections.abc import Callable
 from functools import partial
 from typing import Final
 
-from ktui._adapters.changes.admin import AdminClient
-from ktui._adapters.changes.optional_reads import UNKNOWN, best_effort
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.requests.log_dirs import describe_log_dirs
-from ktui._adapters.client.requests.metadata.missing import classify_missing_topics
-from ktui._adapters.common.formats import counted
-from ktui._frozen import frozen
+from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.requests.log_dirs import describe_log_dirs
+from ktui.adapters.client.requests.metadata.missing import classify_missing_topics
+from ktui.adapters.common.formats import counted
+from ktui.frozen import frozen
 
 _TIMEOUT_S: Final = 10.0
 """The timeout for listing a broker's replicas, which is slow if it has many."""

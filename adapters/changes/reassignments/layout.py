@@ -7,22 +7,22 @@ from collections import Counter
 from collections.abc import Iterator, Mapping
 from itertools import count
 
-from ktui._adapters.changes.admin import AdminClient
-from ktui._adapters.changes.evidence import with_message
-from ktui._adapters.changes.reassignments.partition_selection import RunningReassignments
-from ktui._adapters.changes.reassignments.progress import fetch_reassignments
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.connections.timeouts import network_timeout
-from ktui._adapters.client.requests.log_dirs import LogDirs, describe_log_dirs
-from ktui._adapters.cluster.model import Broker, BrokerState, ClusterSnapshot
-from ktui._adapters.cluster.partitions import Column, column
-from ktui._adapters.cluster.replica_sets import lookup_replicas
-from ktui._adapters.cluster.topics import Topic
-from ktui._adapters.common.errors import AdapterError, AuthorizationError, NoResponseError, WrongClusterError
-from ktui._adapters.common.formats import counted
-from ktui._adapters.common.suggestions import STATUS
-from ktui._adapters.placement.model import BrokerLayout, ClusterLayout, PartitionLayout, PartitionState
-from ktui._adapters.placement.notes import name_brokers
+from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.changes.evidence import with_message
+from ktui.adapters.changes.reassignments.partition_selection import RunningReassignments
+from ktui.adapters.changes.reassignments.progress import fetch_reassignments
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.timeouts import network_timeout
+from ktui.adapters.client.requests.log_dirs import LogDirs, describe_log_dirs
+from ktui.adapters.cluster.model import Broker, BrokerState, ClusterSnapshot
+from ktui.adapters.cluster.partitions import Column, column
+from ktui.adapters.cluster.replica_sets import lookup_replicas
+from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.common.errors import AdapterError, AuthorizationError, NoResponseError, WrongClusterError
+from ktui.adapters.common.formats import counted
+from ktui.adapters.common.suggestions import STATUS
+from ktui.adapters.placement.model import BrokerLayout, ClusterLayout, PartitionLayout, PartitionState
+from ktui.adapters.placement.notes import name_brokers
 
 
 async def read_layout(admin: AdminClient, snapshot: ClusterSnapshot, timeout_s: float) -> ClusterLayout:

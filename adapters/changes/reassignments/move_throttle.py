@@ -6,15 +6,15 @@ import time
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from typing import Final
 
-from ktui._adapters.changes.admin import AdminClient
-from ktui._adapters.changes.optional_reads import UNKNOWN, best_effort, unknown_to_none
-from ktui._adapters.changes.reassignments.broker_rates import (
+from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort, unknown_to_none
+from ktui.adapters.changes.reassignments.broker_rates import (
     CHANGED_BY_OTHERS,
     changed_by_others,
     unrestored_notes,
 )
-from ktui._adapters.changes.reassignments.progress import fetch_reassignments
-from ktui._adapters.changes.reassignments.throttle import (
+from ktui.adapters.changes.reassignments.progress import fetch_reassignments
+from ktui.adapters.changes.reassignments.throttle import (
     CLEAR_THROTTLE_COMMAND,
     FOLLOWER_REPLICAS,
     LEADER_REPLICAS,
@@ -24,19 +24,19 @@ from ktui._adapters.changes.reassignments.throttle import (
     fetch_throttle_rates,
     fetch_throttled_replicas,
 )
-from ktui._adapters.changes.reassignments.throttled_replicas import (
+from ktui.adapters.changes.reassignments.throttled_replicas import (
     add_entries,
     entries_to_keep,
     remove_entries,
     split_entries,
 )
-from ktui._adapters.changes.topics.configs import ConfigOwner
-from ktui._adapters.changes.topics.warnings import brokers_with_verb
-from ktui._adapters.client.requests.reassignments import Reassignment
-from ktui._adapters.client.types import TopicPartition
-from ktui._adapters.common.errors import AdapterError
-from ktui._adapters.placement.model import Replicas
-from ktui._frozen import frozen
+from ktui.adapters.changes.topics.configs import ConfigOwner
+from ktui.adapters.changes.topics.warnings import brokers_with_verb
+from ktui.adapters.client.requests.reassignments import Reassignment
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.placement.model import Replicas
+from ktui.frozen import frozen
 
 CONCURRENT_START_S: Final = 10.0
 """The window in which another reassignment counts as started together with this one. Its throttle may have been

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from ktui._adapters.changes.admin import AdminClient
-from ktui._adapters.changes.optional_reads import UNKNOWN, Unknown, best_effort, unknown_to_none
-from ktui._adapters.changes.reassignments.progress import fetch_reassignments
-from ktui._adapters.client.requests.reassignments import Reassignment
-from ktui._adapters.client.types import TopicDescription
+from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.changes.optional_reads import UNKNOWN, Unknown, best_effort, unknown_to_none
+from ktui.adapters.changes.reassignments.progress import fetch_reassignments
+from ktui.adapters.client.requests.reassignments import Reassignment
+from ktui.adapters.client.types import TopicDescription
 
 
 async def read_reassignments(

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Mapping
 
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.client.requests.reassignments import Reassignment
-from ktui._adapters.client.types import TopicPartition
-from ktui._adapters.cluster.model import ClusterSnapshot
-from ktui._adapters.cluster.partitions import Partition, can_elect_preferred, partitions
-from ktui._adapters.common.request_errors import kafka_error
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.requests.reassignments import Reassignment
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.cluster.partitions import Partition, can_elect_preferred, partitions
+from ktui.adapters.common.request_errors import kafka_error
 
 RunningReassignments = Mapping[TopicPartition, Reassignment]
 """The reassignments in progress, as `fetch_reassignments` returns them."""

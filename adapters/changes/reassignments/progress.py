@@ -5,15 +5,15 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Collection, Mapping
 
-from ktui._adapters.changes.admin import AdminClient
-from ktui._adapters.changes.evidence import with_message
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.connections.response_times import timed
-from ktui._adapters.client.requests.log_dirs import describe_log_dirs
-from ktui._adapters.client.requests.reassignments import Reassignment, list_reassignments
-from ktui._adapters.client.types import TopicPartition
-from ktui._adapters.common.errors import AdapterError, NoResponseError
-from ktui._frozen import frozen
+from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.changes.evidence import with_message
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.response_times import timed
+from ktui.adapters.client.requests.log_dirs import describe_log_dirs
+from ktui.adapters.client.requests.reassignments import Reassignment, list_reassignments
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.common.errors import AdapterError, NoResponseError
+from ktui.frozen import frozen
 
 
 @frozen

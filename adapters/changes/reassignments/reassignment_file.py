@@ -12,11 +12,11 @@ from collections.abc import Callable, Mapping
 from pathlib import Path
 from typing import Final
 
-from ktui._adapters.client.types import TopicPartition
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.common.json_file import read_json
-from ktui._adapters.common.text_files import read_text
-from ktui._adapters.placement.model import Replicas
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.common.json_file import read_json
+from ktui.adapters.common.text_files import read_text
+from ktui.adapters.placement.model import Replicas
 
 _MAX_DIGITS: Final = 40
 _ANY: Final = "any"

@@ -9,12 +9,12 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from typing import Final
 
-from ktui._adapters.changes.reassignments.batched.verdicts import name_partitions
-from ktui._adapters.client.requests.reassignments import Reassignment
-from ktui._adapters.client.types import TopicPartition
-from ktui._adapters.cluster.model import Mode
-from ktui._adapters.common.formats import counted
-from ktui._adapters.placement.model import Replicas
+from ktui.adapters.changes.reassignments.batched.verdicts import name_partitions
+from ktui.adapters.client.requests.reassignments import Reassignment
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.cluster.model import Mode
+from ktui.adapters.common.formats import counted
+from ktui.adapters.placement.model import Replicas
 
 _CANCEL_FIRST: Final = "First cancel the running reassignment with `ktui partition cancel`, or let it finish."
 

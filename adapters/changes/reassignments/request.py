@@ -7,19 +7,19 @@ from collections.abc import Callable, Mapping, Sequence
 from pathlib import Path
 from typing import Final
 
-from ktui._adapters.changes.admin import AdminClient
-from ktui._adapters.changes.reassignments.layout import build_layout, read_layout
-from ktui._adapters.changes.reassignments.partition_selection import (
+from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.changes.reassignments.layout import build_layout, read_layout
+from ktui.adapters.changes.reassignments.partition_selection import (
     RunningReassignments,
     TopicSelection,
     selected_partitions,
 )
-from ktui._adapters.changes.reassignments.reassignment_file import read_reassignment_file
-from ktui._adapters.client.requests.log_dirs import LogDirs
-from ktui._adapters.client.types import TopicPartition
-from ktui._adapters.cluster.model import ClusterSnapshot
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.parsing.fields import (
+from ktui.adapters.changes.reassignments.reassignment_file import read_reassignment_file
+from ktui.adapters.client.requests.log_dirs import LogDirs
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.parsing.fields import (
     Field,
     OneOf,
     parse_byte_rate,
@@ -27,9 +27,9 @@ from ktui._adapters.parsing.fields import (
     parse_positive_number,
     parse_whole_number,
 )
-from ktui._adapters.placement.model import DEFAULT_LIMIT, ClusterLayout, PlacementPlan, Replicas
-from ktui._adapters.placement.replicas import plan_drain, plan_replication_factor
-from ktui._frozen import frozen
+from ktui.adapters.placement.model import DEFAULT_LIMIT, ClusterLayout, PlacementPlan, Replicas
+from ktui.adapters.placement.replicas import plan_drain, plan_replication_factor
+from ktui.frozen import frozen
 
 ChosenPartitions = dict[str, tuple[int, ...]]
 _MAX_LISTED_TOPICS: Final = 5

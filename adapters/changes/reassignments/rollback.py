@@ -8,11 +8,11 @@ from collections.abc import Mapping
 from pathlib import Path
 from typing import Final
 
-from ktui._adapters.changes.reassignments.reassignment_file import format_reassignment_file
-from ktui._adapters.client.requests.reassignments import Reassignment
-from ktui._adapters.client.types import TopicPartition
-from ktui._adapters.common.atomic_file import write_atomically
-from ktui._adapters.placement.model import Replicas
+from ktui.adapters.changes.reassignments.reassignment_file import format_reassignment_file
+from ktui.adapters.client.requests.reassignments import Reassignment
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.common.atomic_file import write_atomically
+from ktui.adapters.placement.model import Replicas
 
 _DIRECTORY: Final = "rollbacks"
 

@@ -11,27 +11,27 @@ from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import field
 from typing import Final
 
-from ktui._adapters.changes.admin import AdminClient
-from ktui._adapters.changes.reassignments.throttled_replicas import (
+from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.changes.reassignments.throttled_replicas import (
     ALL_REPLICAS,
     has_empty_entry,
     split_entries,
 )
-from ktui._adapters.changes.topics.configs import ConfigOwner, read_configs
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.client.requests.alter_configs import ConfigStep, alter_configs
-from ktui._adapters.client.requests.change_result import ChangeResult
-from ktui._adapters.client.requests.config_values import ConfigResourceType, ConfigSource
-from ktui._adapters.common.errors import (
+from ktui.adapters.changes.topics.configs import ConfigOwner, read_configs
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.requests.alter_configs import ConfigStep, alter_configs
+from ktui.adapters.client.requests.change_result import ChangeResult
+from ktui.adapters.client.requests.config_values import ConfigResourceType, ConfigSource
+from ktui.adapters.common.errors import (
     AdapterError,
     AuthorizationError,
     ConnectionLostError,
     ProtocolError,
     RequestError,
 )
-from ktui._adapters.common.suggestions import SuggestedCommand
-from ktui._frozen import frozen
+from ktui.adapters.common.suggestions import SuggestedCommand
+from ktui.frozen import frozen
 
 LEADER_RATE: Final = "leader.replication.throttled.rate"
 FOLLOWER_RATE: Final = "follower.replication.throttled.rate"

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable
 from typing import Final
 
-from ktui._adapters.client.types import TopicPartition
+from ktui.adapters.client.types import TopicPartition
 
 ALL_REPLICAS: Final = "*"
 """The entry that throttles all replicas. It is never combined with others, and is kept because a user set it on

@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from typing import Final
 
-from ktui._adapters.backups.group_offsets import TopicGroups
-from ktui._adapters.backups.verification import VerifiedBackup
-from ktui._adapters.changes.restores.request import LOG_APPEND_TIME, TIMESTAMP_TYPE, RestoreTopic
+from ktui.adapters.backups.group_offsets import TopicGroups
+from ktui.adapters.backups.verification import VerifiedBackup
+from ktui.adapters.changes.restores.request import LOG_APPEND_TIME, TIMESTAMP_TYPE, RestoreTopic
 
 _MAX_NAMED_GROUPS: Final = 10
 

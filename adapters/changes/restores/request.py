@@ -7,16 +7,16 @@ from dataclasses import field, replace
 from pathlib import Path
 from typing import TYPE_CHECKING, Final
 
-from ktui._adapters.changes.change import Change
-from ktui._adapters.changes.shell import format_ktui_command
-from ktui._adapters.changes.topic_spec import CreateTopic
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.parsing.fields import Field, parse_path, parse_positive_number, split_lines
-from ktui._frozen import frozen
+from ktui.adapters.changes.change import Change
+from ktui.adapters.changes.shell import format_ktui_command
+from ktui.adapters.changes.topic_spec import CreateTopic
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.parsing.fields import Field, parse_path, parse_positive_number, split_lines
+from ktui.frozen import frozen
 
 if TYPE_CHECKING:
-    from ktui._adapters.backups.verification import VerifiedBackup
+    from ktui.adapters.backups.verification import VerifiedBackup
 
 TIMESTAMP_TYPE: Final = "message.timestamp.type"
 CREATE_TIME, LOG_APPEND_TIME = "CreateTime", "LogAppendTime"

@@ -7,21 +7,21 @@ import time
 from collections.abc import Mapping
 from typing import NamedTuple
 
-from ktui._adapters.changes.admin import AdminClient
-from ktui._adapters.changes.groups.coordinators import (
+from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.changes.groups.coordinators import (
     CurrentGroup,
     fetch_group_or_new,
     reject_active_group,
     reject_share_group,
 )
-from ktui._adapters.changes.restores.checks import Finding, check_target
-from ktui._adapters.changes.restores.request import RestoreTopic
-from ktui._adapters.changes.topics.configs import ConfigOwner, read_configs
-from ktui._adapters.client.client import all_values
-from ktui._adapters.client.leaders import LeaderMap
-from ktui._adapters.client.protocol.topic_settings import topic_settings
-from ktui._adapters.client.types import OffsetRange, TopicDescription
-from ktui._adapters.common.formats import counted
+from ktui.adapters.changes.restores.checks import Finding, check_target
+from ktui.adapters.changes.restores.request import RestoreTopic
+from ktui.adapters.changes.topics.configs import ConfigOwner, read_configs
+from ktui.adapters.client.client import all_values
+from ktui.adapters.client.leaders import LeaderMap
+from ktui.adapters.client.protocol.topic_settings import topic_settings
+from ktui.adapters.client.types import OffsetRange, TopicDescription
+from ktui.adapters.common.formats import counted
 
 
 class TopicState(NamedTuple):

@@ -9,11 +9,11 @@ from __future__ import annotations
 from collections.abc import Collection, Mapping
 from typing import TypeVar
 
-from ktui._adapters.changes.change import Change, ChangeSubject, SubjectKind
-from ktui._adapters.changes.operation import Operation
-from ktui._adapters.changes.plan import ChangePlan
-from ktui._adapters.schemas.subjects import SubjectRegistry, possible_topics, subject_topic
-from ktui._frozen import frozen
+from ktui.adapters.changes.change import Change, ChangeSubject, SubjectKind
+from ktui.adapters.changes.operation import Operation
+from ktui.adapters.changes.plan import ChangePlan
+from ktui.adapters.schemas.subjects import SubjectRegistry, possible_topics, subject_topic
+from ktui.frozen import frozen
 
 ALL_SUBJECTS = "all subjects"
 

@@ -11,10 +11,10 @@ from collections.abc import Callable, Iterator, Mapping
 from decimal import Decimal
 from typing import Final, NamedTuple
 
-from ktui._adapters.changes.topics.configs import normalize_config_value
-from ktui._adapters.client.protocol.topic_settings import BROKER_NAMES
-from ktui._adapters.cluster.topics import TopicSettings
-from ktui._adapters.parsing.duration_text import format_exact_duration
+from ktui.adapters.changes.topics.configs import normalize_config_value
+from ktui.adapters.client.protocol.topic_settings import BROKER_NAMES
+from ktui.adapters.cluster.topics import TopicSettings
+from ktui.adapters.parsing.duration_text import format_exact_duration
 
 REMOTE_STORAGE: Final = "remote.storage.enable"
 _POLICY: Final = "cleanup.policy"

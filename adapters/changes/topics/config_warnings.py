@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Final
 
-from ktui._adapters.changes.topics.config_risks import ConfigWarning, config_warnings
+from ktui.adapters.changes.topics.config_risks import ConfigWarning, config_warnings
 
 _MINUTE_MS: Final = 60_000
 _HOUR_MS: Final = 60 * _MINUTE_MS

@@ -9,18 +9,18 @@ from decimal import Decimal, InvalidOperation
 from functools import partial
 from typing import Any, Final
 
-from ktui._adapters.changes.admin import AdminClient
-from ktui._adapters.changes.change import ChangeSubject, SubjectKind
-from ktui._adapters.changes.optional_reads import UNKNOWN, best_effort
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.connections.link import Link
-from ktui._adapters.client.requests.broker_configs import describe_broker_configs
-from ktui._adapters.client.requests.config_values import ConfigResourceType, ConfigSource, ConfigValue
-from ktui._adapters.client.requests.group_configs import describe_group_configs
-from ktui._adapters.common.errors import ConfigError, NoResponseError
-from ktui._adapters.parsing.duration_text import format_exact_duration
-from ktui._adapters.parsing.fields import Field, OneOf, parse_whole_number, split_lines
-from ktui._frozen import frozen
+from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.changes.change import ChangeSubject, SubjectKind
+from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.requests.broker_configs import describe_broker_configs
+from ktui.adapters.client.requests.config_values import ConfigResourceType, ConfigSource, ConfigValue
+from ktui.adapters.client.requests.group_configs import describe_group_configs
+from ktui.adapters.common.errors import ConfigError, NoResponseError
+from ktui.adapters.parsing.duration_text import format_exact_duration
+from ktui.adapters.parsing.fields import Field, OneOf, parse_whole_number, split_lines
+from ktui.frozen import frozen
 
 ALL_BROKERS: Final = ""
 """The resource name of the cluster-wide broker defaults: an empty broker name in `ConfigResource`."""

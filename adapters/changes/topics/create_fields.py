@@ -5,14 +5,14 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Final
 
-from ktui._adapters.changes.topic_spec import CreateTopic, parse_assignment_field, parse_configs
-from ktui._adapters.cluster.fenced import fenced_brokers
-from ktui._adapters.cluster.min_isr import any_strict_min_isr
-from ktui._adapters.cluster.model import BrokerState, ClusterSnapshot
-from ktui._adapters.cluster.topic_names import topic_collision_error
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.parsing.durations import parse_duration_ms
-from ktui._adapters.parsing.fields import Field, FieldTimeContext, Values, parse_positive_number, split_lines
+from ktui.adapters.changes.topic_spec import CreateTopic, parse_assignment_field, parse_configs
+from ktui.adapters.cluster.fenced import fenced_brokers
+from ktui.adapters.cluster.min_isr import any_strict_min_isr
+from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
+from ktui.adapters.cluster.topic_names import topic_collision_error
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.parsing.durations import parse_duration_ms
+from ktui.adapters.parsing.fields import Field, FieldTimeContext, Values, parse_positive_number, split_lines
 
 BROKERS_DEFAULT: Final = "broker default"
 POLICIES: Final = (BROKERS_DEFAULT, "delete", "compact", "compact,delete")

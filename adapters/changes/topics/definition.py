@@ -12,13 +12,13 @@ from datetime import UTC, datetime
 from pathlib import Path
 from typing import Any, Final
 
-from ktui._adapters.changes.audit import sync_directory
-from ktui._adapters.changes.guard import GuardName
-from ktui._adapters.changes.topic_spec import CreateTopic
-from ktui._adapters.cluster.topic_ids import topic_id_text
-from ktui._adapters.common.errors import ConfigError, GuardError
-from ktui._adapters.common.json_file import read_json
-from ktui._frozen import frozen
+from ktui.adapters.changes.audit import sync_directory
+from ktui.adapters.changes.guard import GuardName
+from ktui.adapters.changes.topic_spec import CreateTopic
+from ktui.adapters.cluster.topic_ids import topic_id_text
+from ktui.adapters.common.errors import ConfigError, GuardError
+from ktui.adapters.common.json_file import read_json
+from ktui.frozen import frozen
 
 _FORMAT: Final = 1
 _MAX_NAME_LENGTH: Final = 120

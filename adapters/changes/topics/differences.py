@@ -5,15 +5,15 @@ from __future__ import annotations
 from collections.abc import Awaitable, Callable, Iterator, Mapping
 from typing import NamedTuple, TypeVar
 
-from ktui._adapters.changes.admin import AdminClient
-from ktui._adapters.changes.optional_reads import UNKNOWN, Unknown, best_effort, unknown_to_none
-from ktui._adapters.changes.topic_spec import CreateTopic, format_assignment
-from ktui._adapters.changes.topics.configs import mask_secret_config, normalize_config_value
-from ktui._adapters.client.requests.config_values import ConfigValue
-from ktui._adapters.client.requests.reassignments import Reassignment
-from ktui._adapters.client.retries import may_repeat_read
-from ktui._adapters.client.types import TopicDescription
-from ktui._adapters.common.errors import AdapterError
+from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.changes.optional_reads import UNKNOWN, Unknown, best_effort, unknown_to_none
+from ktui.adapters.changes.topic_spec import CreateTopic, format_assignment
+from ktui.adapters.changes.topics.configs import mask_secret_config, normalize_config_value
+from ktui.adapters.client.requests.config_values import ConfigValue
+from ktui.adapters.client.requests.reassignments import Reassignment
+from ktui.adapters.client.retries import may_repeat_read
+from ktui.adapters.client.types import TopicDescription
+from ktui.adapters.common.errors import AdapterError
 
 T = TypeVar("T")
 Moves = Mapping[int, Reassignment] | Unknown

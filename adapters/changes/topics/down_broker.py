@@ -7,13 +7,13 @@ from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Sequence
 
-from ktui._adapters.changes.admin import AdminClient
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.connections.link import Link
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.client.requests.change_result import ChangeResult
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.errors import ConfigError, ConnectError, NoResponseError
+from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.requests.change_result import ChangeResult
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import ConfigError, ConnectError, NoResponseError
 
 
 async def alter_on_controllers(

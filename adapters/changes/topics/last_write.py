@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-from ktui._adapters.changes.admin import AdminClient
-from ktui._adapters.client.client import all_values
-from ktui._adapters.client.leaders import LeaderMap
-from ktui._adapters.client.types import TopicDescription
-from ktui._adapters.common.errors import NoResponseError
+from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.client.client import all_values
+from ktui.adapters.client.leaders import LeaderMap
+from ktui.adapters.client.types import TopicDescription
+from ktui.adapters.common.errors import NoResponseError
 
 
 async def fetch_last_write(admin: AdminClient, topic: TopicDescription) -> int | None:

@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from ktui._adapters.changes.admin import AdminClient
-from ktui._adapters.client.client import known_values
-from ktui._adapters.client.leaders import LeaderMap
-from ktui._adapters.client.types import OffsetRange, TopicDescription
+from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.client.client import known_values
+from ktui.adapters.client.leaders import LeaderMap
+from ktui.adapters.client.types import OffsetRange, TopicDescription
 
 
 async def fetch_offset_ranges(admin: AdminClient, topic: TopicDescription) -> dict[int, OffsetRange]:

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from typing import Final
 
-from ktui._adapters.changes.guard import GuardName, GuardRefusal
-from ktui._adapters.cluster.topic_names import REMOTE_METADATA_TOPIC
-from ktui._adapters.parsing.fields import Field
+from ktui.adapters.changes.guard import GuardName, GuardRefusal
+from ktui.adapters.cluster.topic_names import REMOTE_METADATA_TOPIC
+from ktui.adapters.parsing.fields import Field
 
 OVERRIDE: Final = Field(
     "ignores_tiered_storage",

@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from ktui._adapters.changes.admin import AdminClient
-from ktui._adapters.changes.optional_reads import UNKNOWN, best_effort
-from ktui._adapters.client.requests.topic_settings import settings_from_configs
-from ktui._adapters.cluster.topics import UNKNOWN_SETTINGS, TopicSettings
+from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort
+from ktui.adapters.client.requests.topic_settings import settings_from_configs
+from ktui.adapters.cluster.topics import UNKNOWN_SETTINGS, TopicSettings
 
 
 async def read_settings(admin: AdminClient, topic: str) -> TopicSettings:

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Iterator, Mapping
 
-from ktui._adapters.changes.admin import ClusterInfo, TopicDefaults
-from ktui._adapters.changes.topic_spec import CreateTopic
-from ktui._adapters.changes.topics.config_warnings import format_risks, new_topic_risks
-from ktui._adapters.client.types import TopicDescription
-from ktui._adapters.cluster.model import Mode
-from ktui._adapters.common.formats import counted
+from ktui.adapters.changes.admin import ClusterInfo, TopicDefaults
+from ktui.adapters.changes.topic_spec import CreateTopic
+from ktui.adapters.changes.topics.config_warnings import format_risks, new_topic_risks
+from ktui.adapters.client.types import TopicDescription
+from ktui.adapters.cluster.model import Mode
+from ktui.adapters.common.formats import counted
 
 _SAFE_REPLICAS = 3
 _MANY_REPLICAS_PER_BROKER = 4_000

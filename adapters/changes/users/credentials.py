@@ -7,21 +7,21 @@ from collections.abc import Collection, Mapping
 from functools import partial
 from typing import ClassVar, Final, TypeVar
 
-from ktui._adapters.acls.requests.scram_users import SHA_256, SHA_512, describe_scram_users
-from ktui._adapters.changes.admin import AdminClient
-from ktui._adapters.changes.change import Change, ChangeSubject, SubjectKind
-from ktui._adapters.changes.evidence import ChangeEvidence, Proof
-from ktui._adapters.changes.operation import ApplyContext, Operation
-from ktui._adapters.changes.plan import ChangePlan
-from ktui._adapters.changes.preconditions import Preconditions, unchanged
-from ktui._adapters.changes.refusals import refusal_error
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.connections.link import Link
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.client.requests.change_result import ChangeResult
-from ktui._adapters.common.errors import AdapterError, ConfigError
-from ktui._adapters.parsing.fields import Field, FieldTimeContext
-from ktui._frozen import frozen
+from ktui.adapters.acls.requests.scram_users import SHA_256, SHA_512, describe_scram_users
+from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.changes.change import Change, ChangeSubject, SubjectKind
+from ktui.adapters.changes.evidence import ChangeEvidence, Proof
+from ktui.adapters.changes.operation import ApplyContext, Operation
+from ktui.adapters.changes.plan import ChangePlan
+from ktui.adapters.changes.preconditions import Preconditions, unchanged
+from ktui.adapters.changes.refusals import refusal_error
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.requests.change_result import ChangeResult
+from ktui.adapters.common.errors import AdapterError, ConfigError
+from ktui.adapters.parsing.fields import Field, FieldTimeContext
+from ktui.frozen import frozen
 
 MECHANISMS: Final = (SHA_256, SHA_512)
 Iterations = Mapping[str, int]

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from ktui._adapters.client.batches.record_batch import RecordBatch
+from ktui.adapters.client.batches.record_batch import RecordBatch
 
 
 class AbortedTransactionFilter:

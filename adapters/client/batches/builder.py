@@ -12,8 +12,8 @@ from typing import Final, NamedTuple
 
 from crc32c import crc32c
 
-from ktui._adapters.client.protocol.compression import GZIP, ZSTD, compress
-from ktui._adapters.client.protocol.primitive_types import uvarint_bytes
+from ktui.adapters.client.protocol.compression import GZIP, ZSTD, compress
+from ktui.adapters.client.protocol.primitive_types import uvarint_bytes
 
 BATCH_HEADER_BYTES: Final = 61
 _MAGIC: Final = 2

@@ -10,17 +10,17 @@ from typing import Any, Final, Protocol
 
 from crc32c import crc32c
 
-from ktui._adapters.client.batches.legacy_lz4 import decompress_legacy_lz4
-from ktui._adapters.client.batches.python_reader import read_plain_records
-from ktui._adapters.client.batches.record_batch import HEADER_BYTES, RecordBatch, parse_batches
-from ktui._adapters.client.connections.aiokafka_imports import (
+from ktui.adapters.client.batches.legacy_lz4 import decompress_legacy_lz4
+from ktui.adapters.client.batches.python_reader import read_plain_records
+from ktui.adapters.client.batches.record_batch import HEADER_BYTES, RecordBatch, parse_batches
+from ktui.adapters.client.connections.aiokafka_imports import (
     DefaultRecordBatch,
     KafkaError,
     LegacyRecordBatch,
 )
-from ktui._adapters.client.protocol.compression import LZ4, BatchTooLargeError, decompress
-from ktui._adapters.common.errors import NotSupportedError, ProtocolError
-from ktui._adapters.common.schema_ids import ID_HEADERS, PREFIX, has_schema_prefix
+from ktui.adapters.client.protocol.compression import LZ4, BatchTooLargeError, decompress
+from ktui.adapters.common.errors import NotSupportedError, ProtocolError
+from ktui.adapters.common.schema_ids import ID_HEADERS, PREFIX, has_schema_prefix
 
 RECORDS_PER_CHUNK: Final = 2_000
 """The number of records decoded in one call, which is less than a millisecond of work."""

@@ -8,8 +8,8 @@ from __future__ import annotations
 
 from typing import Final
 
-from ktui._adapters.client.protocol.compression import LZ4, decompress
-from ktui._adapters.common.errors import ProtocolError
+from ktui.adapters.client.protocol.compression import LZ4, decompress
+from ktui.adapters.common.errors import ProtocolError
 
 _FLAGS_AT: Final = 4
 _HAS_SIZE: Final = 0x08

@@ -9,8 +9,8 @@ import struct
 from collections.abc import Iterator
 from typing import NamedTuple
 
-from ktui._adapters.client.batches.record_batch import HEADER_BYTES, RecordBatch
-from ktui._adapters.common.errors import ProtocolError
+from ktui.adapters.client.batches.record_batch import HEADER_BYTES, RecordBatch
+from ktui.adapters.common.errors import ProtocolError
 
 _VARLONG_BYTES = 10
 

@@ -8,7 +8,7 @@ from __future__ import annotations
 import struct
 from typing import Final, NamedTuple
 
-from ktui._adapters.common.errors import ProtocolError
+from ktui.adapters.common.errors import ProtocolError
 
 _HEADER: Final = struct.Struct(">qiibIhiqqqhii")
 """The batch header: offset, length, leader epoch, magic, CRC, attributes, last offset delta, first and maximum

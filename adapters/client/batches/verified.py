@@ -16,8 +16,8 @@ from typing import Final, NamedTuple
 
 from crc32c import crc32c
 
-from ktui._adapters.client.batches.record_batch import HEADER_BYTES, LEGACY, RecordBatch, parse_batches
-from ktui._adapters.common.errors import AdapterError
+from ktui.adapters.client.batches.record_batch import HEADER_BYTES, LEGACY, RecordBatch, parse_batches
+from ktui.adapters.common.errors import AdapterError
 
 _HEADER: Final = struct.Struct(">qiibIhi8xqq6xi")
 """Offset, length, leader epoch, magic, CRC, attributes, last offset delta, maximum timestamp, producer ID and count."""
@@ -154,7 +154,7 @@ def _legacy_message(data: bytes, position: int, end: int) -> RecordBatch | None:
 def _with_inner_offsets(data: bytes, wrapper: RecordBatch) -> RecordBatch | None:
     """Add the base offset to a compressed legacy message, whose header has only the last offset."""
     # Loading the record decoder is slow, and most commands never need it.
-    from ktui._adapters.client.batches.compiled_reader import iter_record_chunks
+    from ktui.adapters.client.batches.compiled_reader import iter_record_chunks
 
     try:
         spans = [(chunk[0].offset, chunk[-1].offset) for chunk in iter_record_chunks(data, wrapper)]

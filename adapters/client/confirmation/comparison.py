@@ -11,11 +11,11 @@ from collections.abc import Collection, Sequence
 from enum import Flag, auto
 from typing import Final
 
-from ktui._adapters.client.confirmation.model import BrokerView, name_senders
-from ktui._adapters.client.doubt import Doubt, Verdict
-from ktui._adapters.cluster.partitions import Column, column
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.formats import name_brokers
+from ktui.adapters.client.confirmation.model import BrokerView, name_senders
+from ktui.adapters.client.doubt import Doubt, Verdict
+from ktui.adapters.cluster.partitions import Column, column
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.formats import name_brokers
 
 _NO_SECOND_BROKER: Final = Doubt(Verdict.UNCONFIRMED, "no second broker confirmed it")
 

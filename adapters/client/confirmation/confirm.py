@@ -8,22 +8,22 @@ from collections.abc import Awaitable, Callable, Collection, Iterable, Mapping, 
 from contextlib import suppress
 from typing import Final, TypeVar
 
-from ktui._adapters.client.confirmation.comparison import Comparison, agree, differing_topics
-from ktui._adapters.client.confirmation.model import BrokerView, Confirmation
-from ktui._adapters.client.confirmation.witnesses import WitnessRound
-from ktui._adapters.client.connections.lane import Lane
-from ktui._adapters.client.connections.link import Link
-from ktui._adapters.client.connections.link_pool import LinkPool
-from ktui._adapters.client.connections.network_meter import NetworkMeter
-from ktui._adapters.client.connections.pool import BrokerPool
-from ktui._adapters.client.connections.stale_brokers import StaleBrokers
-from ktui._adapters.client.requests.cluster_id import brokers_named_at_verification
-from ktui._adapters.client.requests.metadata.decoder import NamedMetadata
-from ktui._adapters.client.requests.metadata.named import read_named_metadata
-from ktui._adapters.cluster.topic_names import topic_name_error
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.concurrency import in_background
-from ktui._adapters.common.errors import AdapterError
+from ktui.adapters.client.confirmation.comparison import Comparison, agree, differing_topics
+from ktui.adapters.client.confirmation.model import BrokerView, Confirmation
+from ktui.adapters.client.confirmation.witnesses import WitnessRound
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.connections.link_pool import LinkPool
+from ktui.adapters.client.connections.network_meter import NetworkMeter
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.connections.stale_brokers import StaleBrokers
+from ktui.adapters.client.requests.cluster_id import brokers_named_at_verification
+from ktui.adapters.client.requests.metadata.decoder import NamedMetadata
+from ktui.adapters.client.requests.metadata.named import read_named_metadata
+from ktui.adapters.cluster.topic_names import topic_name_error
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.concurrency import in_background
+from ktui.adapters.common.errors import AdapterError
 
 T = TypeVar("T")
 

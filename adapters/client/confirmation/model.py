@@ -7,15 +7,15 @@ from dataclasses import dataclass
 from functools import cached_property
 from typing import Final
 
-from ktui._adapters.client.doubt import Doubt
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.client.requests.metadata.decoder import NamedMetadata
-from ktui._adapters.cluster.events import TopicState
-from ktui._adapters.cluster.partitions import partitions
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.formats import name_brokers
-from ktui._adapters.common.suggestions import STATUS
-from ktui._frozen import frozen
+from ktui.adapters.client.doubt import Doubt
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.requests.metadata.decoder import NamedMetadata
+from ktui.adapters.cluster.events import TopicState
+from ktui.adapters.cluster.partitions import partitions
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.formats import name_brokers
+from ktui.adapters.common.suggestions import STATUS
+from ktui.frozen import frozen
 
 NO_SUCH_TOPIC: Final = frozenset(
     {ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, ErrorCode.UNKNOWN_TOPIC_ID, ErrorCode.INVALID_TOPIC_EXCEPTION}

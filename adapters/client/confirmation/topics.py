@@ -4,16 +4,16 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from ktui._adapters.client.confirmation.model import NO_SUCH_TOPIC, Confirmation
-from ktui._adapters.client.doubt import Doubt
-from ktui._adapters.client.leaders import unknown_topic
-from ktui._adapters.client.protocol.error_codes import ErrorCode, error_for_code
-from ktui._adapters.client.requests.metadata.decoder import NamedMetadata
-from ktui._adapters.client.types import TopicDescription
-from ktui._adapters.cluster.partitions import partitions
-from ktui._adapters.common.errors import RequestError
-from ktui._adapters.common.request_errors import PreconditionError
-from ktui._adapters.common.suggestions import STATUS
+from ktui.adapters.client.confirmation.model import NO_SUCH_TOPIC, Confirmation
+from ktui.adapters.client.doubt import Doubt
+from ktui.adapters.client.leaders import unknown_topic
+from ktui.adapters.client.protocol.error_codes import ErrorCode, error_for_code
+from ktui.adapters.client.requests.metadata.decoder import NamedMetadata
+from ktui.adapters.client.types import TopicDescription
+from ktui.adapters.cluster.partitions import partitions
+from ktui.adapters.common.errors import RequestError
+from ktui.adapters.common.request_errors import PreconditionError
+from ktui.adapters.common.suggestions import STATUS
 
 
 def describe_all(

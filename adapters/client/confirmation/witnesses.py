@@ -7,11 +7,11 @@ from collections.abc import Awaitable, Callable, Collection, Iterable
 from contextlib import suppress
 from typing import Final
 
-from ktui._adapters.client.confirmation.model import BrokerView
-from ktui._adapters.client.connections.network_meter import NetworkMeter
-from ktui._adapters.client.connections.timeouts import sliding_timeout
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.errors import AdapterError
+from ktui.adapters.client.confirmation.model import BrokerView
+from ktui.adapters.client.connections.network_meter import NetworkMeter
+from ktui.adapters.client.connections.timeouts import sliding_timeout
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import AdapterError
 
 _SECOND_VIEW_WAIT_S: Final = 1.0
 """How long the witnesses may be overdue while only one broker has responded."""

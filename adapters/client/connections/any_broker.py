@@ -9,14 +9,14 @@ from collections.abc import Callable, Collection, Sequence
 from functools import partial
 from typing import Final
 
-from ktui._adapters.client.connections.endpoint import Endpoint
-from ktui._adapters.client.connections.lane import Lane
-from ktui._adapters.client.connections.network_meter import NetworkMeter
-from ktui._adapters.client.connections.race import first_success
-from ktui._adapters.client.connections.stale_brokers import StaleBrokers, stale_broker_error
-from ktui._adapters.client.connections.timeouts import RECHECK_S, network_timeout
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.errors import (
+from ktui.adapters.client.connections.endpoint import Endpoint
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.connections.network_meter import NetworkMeter
+from ktui.adapters.client.connections.race import first_success
+from ktui.adapters.client.connections.stale_brokers import StaleBrokers, stale_broker_error
+from ktui.adapters.client.connections.timeouts import RECHECK_S, network_timeout
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import (
     AllAddressesFailedError,
     ClusterMismatchError,
     ConnectError,

@@ -7,15 +7,15 @@ import logging
 from collections.abc import Awaitable, Callable
 from typing import Final
 
-from ktui._adapters.client.connections.connection import Connection
-from ktui._adapters.client.connections.dial import CURRENT_DIAL, DialProgress
-from ktui._adapters.client.connections.gate.activity import activity_context
-from ktui._adapters.client.connections.network_meter import NetworkMeter
-from ktui._adapters.client.connections.timeouts import RECHECK_S, sliding_timeout
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.errors import ConnectError, ConnectStep, NoResponseError
+from ktui.adapters.client.connections.connection import Connection
+from ktui.adapters.client.connections.dial import CURRENT_DIAL, DialProgress
+from ktui.adapters.client.connections.gate.activity import activity_context
+from ktui.adapters.client.connections.network_meter import NetworkMeter
+from ktui.adapters.client.connections.timeouts import RECHECK_S, sliding_timeout
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import ConnectError, ConnectStep, NoResponseError
 
-log = logging.getLogger("ktui.adapters.client.connections.attempt")
+log = logging.getLogger(__name__)
 
 MIN_ATTEMPT_S: Final = 0.2
 """A connection attempt that had less time than this says nothing about the node."""

@@ -6,7 +6,7 @@ import random
 from collections.abc import Callable
 from typing import Final
 
-from ktui._adapters.common.errors import ConnectError
+from ktui.adapters.common.errors import ConnectError
 
 INITIAL_BACKOFF_S: Final = 0.1
 MAX_BACKOFF_S: Final = 5.0

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.common.suggestions import CONNECT_OPTION
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.suggestions import CONNECT_OPTION
 
 
 def cluster_options(target: ConnectionConfig) -> list[str]:

@@ -14,11 +14,11 @@ from functools import lru_cache, partial
 from types import MappingProxyType
 from typing import Any, Final, NamedTuple, get_args
 
-from ktui._adapters.client.connections.link import Link
-from ktui._adapters.client.protocol.plain_messages import WireMessage
-from ktui._adapters.client.protocol.polled_messages import MESSAGES_BY_API_KEY
-from ktui._adapters.client.protocol.primitive_types import decoding
-from ktui._adapters.common.errors import NotSupportedError, ProtocolError, VersionMismatchError
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.protocol.plain_messages import WireMessage
+from ktui.adapters.client.protocol.polled_messages import MESSAGES_BY_API_KEY
+from ktui.adapters.client.protocol.primitive_types import decoding
+from ktui.adapters.common.errors import NotSupportedError, ProtocolError, VersionMismatchError
 
 Fields = Mapping[str, object]
 """A request's fields under kio's names. Array entries are nested mappings. Each version uses only its own fields."""
@@ -157,7 +157,7 @@ def _kio_codec(api: ApiKey, version: int) -> RequestCodec:
     from kio.serial import entity_reader, entity_writer
     from kio.serial.errors import SerialError
 
-    from ktui._adapters.client.protocol.response_check import check_lengths
+    from ktui.adapters.client.protocol.response_check import check_lengths
 
     request, response = load_request_schema(api, version), load_response_schema(api, version)
     _allow_unknown_error_codes(response)

@@ -7,18 +7,18 @@ from collections.abc import Mapping
 from dataclasses import field, replace
 from typing import TYPE_CHECKING, Final
 
-from ktui._adapters.authentication.security import PLAINTEXT, Security, TlsSettings
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.web_address import WebAddress
-from ktui._adapters.problems.limits import NO_LIMITS, ProblemLimits
-from ktui._adapters.tunnels.tunnel import Tunnel
-from ktui._frozen import frozen
+from ktui.adapters.authentication.security import PLAINTEXT, Security, TlsSettings
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.web_address import WebAddress
+from ktui.adapters.problems.limits import NO_LIMITS, ProblemLimits
+from ktui.adapters.tunnels.tunnel import Tunnel
+from ktui.frozen import frozen
 
 if TYPE_CHECKING:
-    from ktui._adapters.common.data_formats import DecoderCommand
-    from ktui._adapters.common.guarded_profile import GuardedProfile
-    from ktui._adapters.common.masking import MaskRule, Masks
-    from ktui._adapters.common.schema_file import SchemaFile
+    from ktui.adapters.common.data_formats import DecoderCommand
+    from ktui.adapters.common.guarded_profile import GuardedProfile
+    from ktui.adapters.common.masking import MaskRule, Masks
+    from ktui.adapters.common.schema_file import SchemaFile
 
 _PRODUCTION_PREFIXES: Final = ("prod", "prd", "live")
 _PRODUCTION_SUFFIX: Final = re.compile(r"(.+?)(?:prod|prd|production)")
@@ -50,7 +50,7 @@ def security_for(given: Security | None, path: str | None) -> Security:
     """Return the settings of the named file, or else the given ones, or else plaintext. Raises ConfigError."""
     if not path:
         return given or PLAINTEXT
-    from ktui._adapters.authentication.client_properties import read_security
+    from ktui.adapters.authentication.client_properties import read_security
 
     return read_security(path)
 
@@ -143,7 +143,7 @@ class ConnectionConfig:
 
     def metrics_urls_for(self, hosts: Mapping[int, str | None]) -> dict[int, str]:
         """Return the metrics URL of each of these brokers that has one, given their advertised hosts."""
-        from ktui._adapters.common.metrics_urls import fill_template
+        from ktui.adapters.common.metrics_urls import fill_template
 
         template = self.metrics_template
         urls = {

@@ -19,23 +19,23 @@ from functools import partial
 from math import inf
 from typing import TYPE_CHECKING, Final
 
-from ktui._adapters.authentication.certificate_validity import (
+from ktui.adapters.authentication.certificate_validity import (
     CertificateValidity,
     client_certificate_validity,
 )
-from ktui._adapters.authentication.credential_reloader import CredentialReloader
-from ktui._adapters.authentication.login_encoding import LoginEncodingResolver
-from ktui._adapters.authentication.login_limiter import ClusterLoginLimiter
-from ktui._adapters.authentication.oauth import TokenRejectedError
-from ktui._adapters.authentication.security import KerberosLogin, Security, TlsSettings
-from ktui._adapters.authentication.tls import create_ssl_context
-from ktui._adapters.authentication.tls_reloader import TlsReloader
-from ktui._adapters.authentication.token_source import create_token_source
-from ktui._adapters.client.connections import response_times as timing
-from ktui._adapters.client.connections.dial import CURRENT_DIAL, DialProgress
-from ktui._adapters.client.connections.link import VersionRange
-from ktui._adapters.client.connections.race import first_success
-from ktui._adapters.client.connections.reasons import (
+from ktui.adapters.authentication.credential_reloader import CredentialReloader
+from ktui.adapters.authentication.login_encoding import LoginEncodingResolver
+from ktui.adapters.authentication.login_limiter import ClusterLoginLimiter
+from ktui.adapters.authentication.oauth import TokenRejectedError
+from ktui.adapters.authentication.security import KerberosLogin, Security, TlsSettings
+from ktui.adapters.authentication.tls import create_ssl_context
+from ktui.adapters.authentication.tls_reloader import TlsReloader
+from ktui.adapters.authentication.token_source import create_token_source
+from ktui.adapters.client.connections import response_times as timing
+from ktui.adapters.client.connections.dial import CURRENT_DIAL, DialProgress
+from ktui.adapters.client.connections.link import VersionRange
+from ktui.adapters.client.connections.race import first_success
+from ktui.adapters.client.connections.reasons import (
     CLOSED_WITH_PROVEN_SETTINGS,
     SASL_AUTHENTICATION_FAILED,
     UnexpectedBytesError,
@@ -44,20 +44,20 @@ from ktui._adapters.client.connections.reasons import (
     describe_connect_error,
     describe_sasl_error,
 )
-from ktui._adapters.client.connections.request_frames import RawRequest
-from ktui._adapters.client.connections.socket_opener import (
+from ktui.adapters.client.connections.request_frames import RawRequest
+from ktui.adapters.client.connections.socket_opener import (
     SocketAttempt,
     SocketOpener,
     apply_address_overrides,
 )
-from ktui._adapters.client.connections.transport import (
+from ktui.adapters.client.connections.transport import (
     MAX_RESPONSE_BYTES,
     TRANSPORT_ERRORS,
     Transport,
     unwrap_error,
 )
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.errors import (
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import (
     AuthenticationError,
     ConfigError,
     ConnectError,
@@ -66,10 +66,10 @@ from ktui._adapters.common.errors import (
     FailureKind,
     ProtocolError,
 )
-from ktui._adapters.common.login_backoff import MAX_LOGIN_ATTEMPTS, Clock
+from ktui.adapters.common.login_backoff import MAX_LOGIN_ATTEMPTS, Clock
 
 if TYPE_CHECKING:
-    from ktui._adapters.client.connections.aiokafka_imports import AIOKafkaConnection
+    from ktui.adapters.client.connections.aiokafka_imports import AIOKafkaConnection
 
 __all__ = ["MAX_RESPONSE_BYTES", "Connection", "ConnectionOpener"]
 
@@ -163,7 +163,7 @@ class ConnectionOpener:
         self._rereading.retry_now()
         self._tls_reloader.retry_now()
         if isinstance(self.security.login, KerberosLogin):
-            from ktui._adapters.authentication.kerberos import retry_keytab_now
+            from ktui.adapters.authentication.kerberos import retry_keytab_now
 
             retry_keytab_now(self.security.login)
         if self.tokens is not None:

@@ -10,12 +10,12 @@ from contextvars import ContextVar
 from functools import partial
 from typing import Final
 
-from ktui._adapters.client.connections.race import first_success
-from ktui._adapters.client.connections.resolve import ResolvedAddresses, SockAddr
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.errors import ConnectError, ConnectStep, FailureKind
-from ktui._adapters.tunnels.sockets import enable_keepalive
-from ktui._frozen import mutable
+from ktui.adapters.client.connections.race import first_success
+from ktui.adapters.client.connections.resolve import ResolvedAddresses, SockAddr
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import ConnectError, ConnectStep, FailureKind
+from ktui.adapters.tunnels.sockets import enable_keepalive
+from ktui.frozen import mutable
 
 _STAGGER_S: Final = 0.25
 """The delay between connection attempts (RFC 8305, section 5)."""

@@ -8,24 +8,24 @@ from collections.abc import Mapping
 from dataclasses import replace
 from functools import partial
 
-from ktui._adapters.client.connections.attempt import ConnectAttempt
-from ktui._adapters.client.connections.backoff import Backoff
-from ktui._adapters.client.connections.blocking.classify import may_block
-from ktui._adapters.client.connections.blocking.guard import BlockingGuard
-from ktui._adapters.client.connections.connection import Connection
-from ktui._adapters.client.connections.lane import Lane
-from ktui._adapters.client.connections.lane_connection import (
+from ktui.adapters.client.connections.attempt import ConnectAttempt
+from ktui.adapters.client.connections.backoff import Backoff
+from ktui.adapters.client.connections.blocking.classify import may_block
+from ktui.adapters.client.connections.blocking.guard import BlockingGuard
+from ktui.adapters.client.connections.connection import Connection
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.connections.lane_connection import (
     QUICK_LANES,
     LaneConnection,
     LaneRequest,
     LaneTraffic,
     OpenConnection,
 )
-from ktui._adapters.client.connections.link import VersionRange
-from ktui._adapters.client.connections.pipeline import MIN_ROUND_TRIP_S, HeldUpError, Pipeline
-from ktui._adapters.client.connections.request_frames import RawRequest
-from ktui._adapters.client.connections.supply import ConnectionSupply, ConnectPolicy
-from ktui._adapters.common.addresses import Address
+from ktui.adapters.client.connections.link import VersionRange
+from ktui.adapters.client.connections.pipeline import MIN_ROUND_TRIP_S, HeldUpError, Pipeline
+from ktui.adapters.client.connections.request_frames import RawRequest
+from ktui.adapters.client.connections.supply import ConnectionSupply, ConnectPolicy
+from ktui.adapters.common.addresses import Address
 
 
 class Endpoint:

@@ -17,7 +17,7 @@ from contextlib import suppress
 from time import monotonic
 from typing import Any, Final, cast
 
-from ktui._adapters.client.connections.reasons import UnexpectedBytesError
+from ktui.adapters.client.connections.reasons import UnexpectedBytesError
 
 _LENGTH_BYTES: Final = 4
 """The size of a frame's length prefix."""

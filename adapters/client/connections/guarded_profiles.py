@@ -5,10 +5,10 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import TYPE_CHECKING
 
-from ktui._adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.connections.config import ConnectionConfig
 
 if TYPE_CHECKING:
-    from ktui._adapters.common.guarded_profile import GuardedProfile
+    from ktui.adapters.common.guarded_profile import GuardedProfile
 
 
 def recognize(target: ConnectionConfig, cluster_id: str | None) -> tuple[GuardedProfile, ...]:

@@ -10,13 +10,13 @@ import asyncio
 from collections.abc import Awaitable, Callable, Mapping
 from weakref import WeakKeyDictionary
 
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.connections.connection import Connection
-from ktui._adapters.client.connections.link import Link, VersionRange
-from ktui._adapters.client.connections.reasons import first_request_error
-from ktui._adapters.client.connections.request_frames import RawRequest
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.errors import (
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.connection import Connection
+from ktui.adapters.client.connections.link import Link, VersionRange
+from ktui.adapters.client.connections.reasons import first_request_error
+from ktui.adapters.client.connections.request_frames import RawRequest
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import (
     AdapterError,
     ClusterMismatchError,
     ConnectError,

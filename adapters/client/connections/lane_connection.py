@@ -10,32 +10,32 @@ from functools import partial
 from math import inf
 from typing import Final
 
-from ktui._adapters.client.connections.backoff import Backoff
-from ktui._adapters.client.connections.blocking.classify import may_block
-from ktui._adapters.client.connections.blocking.guard import BlockingGuard, Permit
-from ktui._adapters.client.connections.bursts import is_in_burst
-from ktui._adapters.client.connections.connection import Connection
-from ktui._adapters.client.connections.frame_sizes import REQUEST_FRAME_BYTES, RESPONSE_FRAME_BYTES
-from ktui._adapters.client.connections.lane import Lane
-from ktui._adapters.client.connections.link import VersionRange
-from ktui._adapters.client.connections.muting import throttle_s, wait_until_unmuted
-from ktui._adapters.client.connections.request_frames import RawRequest
-from ktui._adapters.client.connections.supply import ConnectionSupply, ConnectPolicy, OpenConnection
-from ktui._adapters.client.connections.timeouts import ResponseDeadline, bind_timeouts, sliding_timeout
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.concurrency import shielded
-from ktui._adapters.common.errors import (
+from ktui.adapters.client.connections.backoff import Backoff
+from ktui.adapters.client.connections.blocking.classify import may_block
+from ktui.adapters.client.connections.blocking.guard import BlockingGuard, Permit
+from ktui.adapters.client.connections.bursts import is_in_burst
+from ktui.adapters.client.connections.connection import Connection
+from ktui.adapters.client.connections.frame_sizes import REQUEST_FRAME_BYTES, RESPONSE_FRAME_BYTES
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.connections.link import VersionRange
+from ktui.adapters.client.connections.muting import throttle_s, wait_until_unmuted
+from ktui.adapters.client.connections.request_frames import RawRequest
+from ktui.adapters.client.connections.supply import ConnectionSupply, ConnectPolicy, OpenConnection
+from ktui.adapters.client.connections.timeouts import ResponseDeadline, bind_timeouts, sliding_timeout
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.concurrency import shielded
+from ktui.adapters.common.errors import (
     ConnectionLostError,
     NoResponseError,
     NotSupportedError,
     ProtocolError,
     RequestWithheldError,
 )
-from ktui._frozen import frozen, mutable
+from ktui.frozen import frozen, mutable
 
 __all__ = ["LaneConnection", "LaneRequest", "LaneTraffic", "OpenConnection"]
 
-log = logging.getLogger("ktui.adapters.client.connections.lane_connection")
+log = logging.getLogger(__name__)
 
 QUICK_LANES: Final = frozenset({Lane.READ, Lane.OFFSETS})
 """The lanes that a node serves from memory, so that they measure its round-trip time and its silence."""

@@ -10,12 +10,12 @@ from contextvars import ContextVar
 from math import ceil, inf
 from typing import Final
 
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.connections.connection import Connection
-from ktui._adapters.client.connections.lane import Lane
-from ktui._adapters.client.connections.request_frames import RawRequest
-from ktui._adapters.client.protocol.error_codes import ErrorCode, ThrottledError
-from ktui._adapters.common.request_errors import MutedError
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.connection import Connection
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.connections.request_frames import RawRequest
+from ktui.adapters.client.protocol.error_codes import ErrorCode, ThrottledError
+from ktui.adapters.common.request_errors import MutedError
 
 _THROTTLE_TIME_AT: Final[dict[int, int]] = {ApiKey.OFFSET_DELETE: 2, **dict.fromkeys((
     ApiKey.FETCH, ApiKey.OFFSET_COMMIT, ApiKey.CREATE_TOPICS, ApiKey.DELETE_TOPICS, ApiKey.DELETE_RECORDS,

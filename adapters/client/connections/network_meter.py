@@ -9,10 +9,10 @@ from collections.abc import Callable, Collection
 from math import inf
 from typing import Final
 
-from ktui._adapters.client.connections.connection import Connection
-from ktui._adapters.client.connections.dial import DialProgress
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.errors import ConnectError, ConnectStep
+from ktui.adapters.client.connections.connection import Connection
+from ktui.adapters.client.connections.dial import DialProgress
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import ConnectError, ConnectStep
 
 _SAMPLES: Final = 16
 _ROUND_TRIPS_ALLOWED: Final = 4

@@ -15,7 +15,7 @@ import asyncio
 from collections.abc import Awaitable, Callable, Collection
 from typing import Final
 
-from ktui._adapters.client.connections.lane import Lane
+from ktui.adapters.client.connections.lane import Lane
 
 READ_LANES: Final = frozenset(
     {Lane.READ, Lane.OFFSETS, Lane.WHOLE, Lane.BULK, Lane.LOG_DIRS, Lane.GROUPS, Lane.FORWARD}

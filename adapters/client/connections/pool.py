@@ -11,25 +11,25 @@ from types import MappingProxyType
 from typing import Final, TypeVar
 from weakref import WeakSet
 
-from ktui._adapters.authentication.certificate_validity import CertificateValidity
-from ktui._adapters.authentication.security import PLAINTEXT, Security
-from ktui._adapters.client.connections.any_broker import PreferredEndpoints
-from ktui._adapters.client.connections.attempt import ConnectAttempt
-from ktui._adapters.client.connections.blocking.guard import BlockingGuard, WithheldFromBrokerError
-from ktui._adapters.client.connections.connection import EARLY_REQUEST, Connection, ConnectionOpener
-from ktui._adapters.client.connections.endpoint import Endpoint
-from ktui._adapters.client.connections.gate.gate import RequestGate
-from ktui._adapters.client.connections.gate.handshakes import unless_mismatched
-from ktui._adapters.client.connections.identity import ClusterIdentity
-from ktui._adapters.client.connections.lane import Lane
-from ktui._adapters.client.connections.lane_connection import LaneRequest, LaneTraffic
-from ktui._adapters.client.connections.link import VersionRange
-from ktui._adapters.client.connections.network_meter import NetworkMeter
-from ktui._adapters.client.connections.pipeline import MIN_ROUND_TRIP_S
-from ktui._adapters.client.connections.stale_brokers import StaleBrokers
-from ktui._adapters.client.connections.supply import ConnectPolicy
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.errors import (
+from ktui.adapters.authentication.certificate_validity import CertificateValidity
+from ktui.adapters.authentication.security import PLAINTEXT, Security
+from ktui.adapters.client.connections.any_broker import PreferredEndpoints
+from ktui.adapters.client.connections.attempt import ConnectAttempt
+from ktui.adapters.client.connections.blocking.guard import BlockingGuard, WithheldFromBrokerError
+from ktui.adapters.client.connections.connection import EARLY_REQUEST, Connection, ConnectionOpener
+from ktui.adapters.client.connections.endpoint import Endpoint
+from ktui.adapters.client.connections.gate.gate import RequestGate
+from ktui.adapters.client.connections.gate.handshakes import unless_mismatched
+from ktui.adapters.client.connections.identity import ClusterIdentity
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.connections.lane_connection import LaneRequest, LaneTraffic
+from ktui.adapters.client.connections.link import VersionRange
+from ktui.adapters.client.connections.network_meter import NetworkMeter
+from ktui.adapters.client.connections.pipeline import MIN_ROUND_TRIP_S
+from ktui.adapters.client.connections.stale_brokers import StaleBrokers
+from ktui.adapters.client.connections.supply import ConnectPolicy
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import (
     AdapterError,
     AdvertisedAddressError,
     AllAddressesFailedError,

@@ -7,8 +7,8 @@ from collections.abc import Mapping
 from io import SEEK_CUR, BytesIO
 from typing import Final, NamedTuple
 
-from ktui._adapters.client.connections.link import VersionRange
-from ktui._adapters.common.errors import ProtocolError
+from ktui.adapters.client.connections.link import VersionRange
+from ktui.adapters.common.errors import ProtocolError
 
 API_VERSIONS: Final = 18
 

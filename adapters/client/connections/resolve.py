@@ -7,9 +7,9 @@ import socket
 from functools import partial
 from typing import Any, TypeAlias
 
-from ktui._adapters.common import daemon_thread
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.concurrency import shielded
+from ktui.adapters.common import daemon_thread
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.concurrency import shielded
 
 SockAddr: TypeAlias = tuple[Any, ...]
 """An address for `socket.connect`. Its shape depends on the address family."""

@@ -10,7 +10,7 @@ from contextlib import contextmanager
 from contextvars import ContextVar
 from time import monotonic
 
-from ktui._frozen import mutable
+from ktui.frozen import mutable
 
 
 @mutable

@@ -7,10 +7,10 @@ import time
 from collections.abc import Collection, Iterable
 from typing import Final, NamedTuple
 
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.errors import NoResponseError
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import NoResponseError
 
-log = logging.getLogger("ktui.adapters.client.connections._stale_brokers")
+log = logging.getLogger(__name__)
 
 _RECENT_S: Final = 10.0
 _FORGET_AFTER_S: Final = 600.0

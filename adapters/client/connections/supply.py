@@ -9,17 +9,17 @@ from functools import partial
 from math import inf
 from typing import Final
 
-from ktui._adapters.authentication.login_limiter import HAS_LOGIN_PRIORITY
-from ktui._adapters.client.connections.attempt import MIN_ATTEMPT_S, ConnectAttempt
-from ktui._adapters.client.connections.backoff import Backoff
-from ktui._adapters.client.connections.connection import Connection
-from ktui._adapters.client.connections.lane import Lane
-from ktui._adapters.client.connections.link import VersionRange
-from ktui._adapters.client.connections.network_meter import NetworkMeter
-from ktui._adapters.client.connections.pipeline import READ_LANES
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.errors import ConnectError, ConnectStep, NoResponseError
-from ktui._frozen import mutable
+from ktui.adapters.authentication.login_limiter import HAS_LOGIN_PRIORITY
+from ktui.adapters.client.connections.attempt import MIN_ATTEMPT_S, ConnectAttempt
+from ktui.adapters.client.connections.backoff import Backoff
+from ktui.adapters.client.connections.connection import Connection
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.connections.link import VersionRange
+from ktui.adapters.client.connections.network_meter import NetworkMeter
+from ktui.adapters.client.connections.pipeline import READ_LANES
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import ConnectError, ConnectStep, NoResponseError
+from ktui.frozen import mutable
 
 OpenConnection = Callable[[Address, float], Awaitable[Connection]]
 

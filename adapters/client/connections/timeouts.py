@@ -11,11 +11,11 @@ from contextlib import AbstractAsyncContextManager, asynccontextmanager
 from contextvars import ContextVar
 from typing import TYPE_CHECKING, Final
 
-from ktui._adapters.client.connections.gate.activity import working_time
+from ktui.adapters.client.connections.gate.activity import working_time
 
 if TYPE_CHECKING:
-    from ktui._adapters.client.connections.connection import Connection
-    from ktui._adapters.client.connections.network_meter import NetworkMeter
+    from ktui.adapters.client.connections.connection import Connection
+    from ktui.adapters.client.connections.network_meter import NetworkMeter
 
 RECHECK_S: Final = 0.1
 """How often to check a deadline that is on hold."""

@@ -13,34 +13,34 @@ from functools import partial
 from math import inf
 from typing import TYPE_CHECKING, Any, Final, Protocol
 
-from ktui._adapters.authentication.certificate_validity import CertificateValidity, parse_validity
-from ktui._adapters.authentication.oauth import OAuthAuthenticator, TokenError, token_expiry
-from ktui._adapters.authentication.security import KerberosLogin, PasswordLogin, Security
-from ktui._adapters.authentication.token_source import TokenSource
-from ktui._adapters.client.connections.aiokafka_imports import (
+from ktui.adapters.authentication.certificate_validity import CertificateValidity, parse_validity
+from ktui.adapters.authentication.oauth import OAuthAuthenticator, TokenError, token_expiry
+from ktui.adapters.authentication.security import KerberosLogin, PasswordLogin, Security
+from ktui.adapters.authentication.token_source import TokenSource
+from ktui.adapters.client.connections.aiokafka_imports import (
     AbstractTokenProvider,
     AIOKafkaConnection,
     CorrelationIdError,
     KafkaConnectionError,
     KafkaError,
 )
-from ktui._adapters.client.connections.dial import DialProgress
-from ktui._adapters.client.connections.frame_reader import FrameReader, ResponseFrame, wait_for_stream_end
-from ktui._adapters.client.connections.link import VersionRange
-from ktui._adapters.client.connections.reasons import (
+from ktui.adapters.client.connections.dial import DialProgress
+from ktui.adapters.client.connections.frame_reader import FrameReader, ResponseFrame, wait_for_stream_end
+from ktui.adapters.client.connections.link import VersionRange
+from ktui.adapters.client.connections.reasons import (
     UnexpectedBytesError,
     describe_disconnect,
     may_require_sasl,
 )
-from ktui._adapters.client.connections.request_frames import API_VERSIONS, RawRequest, decode_versions
-from ktui._adapters.client.connections.socket_opener import SocketOpener
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.errors import ConnectStep, FailureKind, ProtocolError
-from ktui._adapters.common.secret import Secret
-from ktui._adapters.tunnels.tunnel import TunnelError
+from ktui.adapters.client.connections.request_frames import API_VERSIONS, RawRequest, decode_versions
+from ktui.adapters.client.connections.socket_opener import SocketOpener
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import ConnectStep, FailureKind, ProtocolError
+from ktui.adapters.common.secret import Secret
+from ktui.adapters.tunnels.tunnel import TunnelError
 
 if TYPE_CHECKING:
-    from ktui._adapters.authentication.kerberos import KerberosAuthenticator
+    from ktui.adapters.authentication.kerberos import KerberosAuthenticator
 
 MAX_RESPONSE_BYTES: Final = 256 << 20
 """The maximum size of a response. Metadata for a million partitions is about 45 MB."""
@@ -214,7 +214,7 @@ class Transport(AIOKafkaConnection):  # type: ignore[misc]
 
     def authenticator_gssapi(self) -> KerberosAuthenticator:
         """Return the authenticator that aiokafka uses for Kerberos."""
-        from ktui._adapters.authentication.kerberos import KerberosAuthenticator
+        from ktui.adapters.authentication.kerberos import KerberosAuthenticator
 
         credentials = self._connector.security.login
         assert isinstance(credentials, KerberosLogin)

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from ktui._adapters.client.batches.compiled_reader import iter_record_chunks
-from ktui._adapters.client.batches.record_batch import RecordBatch
-from ktui._adapters.client.fetching.record_set import RecordSet, offsets_of, overlap
-from ktui._adapters.common.errors import AdapterError
-from ktui._adapters.common.offset_account import OffsetAccount
+from ktui.adapters.client.batches.compiled_reader import iter_record_chunks
+from ktui.adapters.client.batches.record_batch import RecordBatch
+from ktui.adapters.client.fetching.record_set import RecordSet, offsets_of, overlap
+from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.common.offset_account import OffsetAccount
 
 
 def account_for_offsets(fetched: RecordSet, stop: int | None) -> OffsetAccount:

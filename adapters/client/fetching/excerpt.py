@@ -6,9 +6,9 @@ from bisect import bisect_left
 from collections.abc import Collection
 from typing import Final, NamedTuple
 
-from ktui._adapters.client.batches.record_batch import RecordBatch
-from ktui._adapters.client.batches.verified import DamagedRange, DamageKind, ranges_between, read_batches
-from ktui._adapters.client.requests.fetch_wire import FetchedPartition
+from ktui.adapters.client.batches.record_batch import RecordBatch
+from ktui.adapters.client.batches.verified import DamagedRange, DamageKind, ranges_between, read_batches
+from ktui.adapters.client.requests.fetch_wire import FetchedPartition
 
 _FINGERPRINT_BYTES: Final = 21
 """A batch's offset, length, leader epoch, magic and checksum."""

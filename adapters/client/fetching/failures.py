@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from typing import Final
 
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.common.errors import AdapterError, RequestError
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.common.errors import AdapterError, RequestError
 
 TRUNCATED_SEGMENT_HINT: Final = "if the broker is otherwise healthy, check its log for a truncated segment"
 """A broker closes the connection when a segment file is shorter than the size that it has announced."""

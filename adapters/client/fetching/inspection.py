@@ -28,11 +28,11 @@ from collections.abc import Generator
 from dataclasses import field
 from typing import Final, NamedTuple, TypeVar
 
-from ktui._adapters.client.batches.record_batch import RecordBatch
-from ktui._adapters.client.batches.verified import DamageKind
-from ktui._adapters.client.fetching.excerpt import Excerpt
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._frozen import mutable
+from ktui.adapters.client.batches.record_batch import RecordBatch
+from ktui.adapters.client.batches.verified import DamageKind
+from ktui.adapters.client.fetching.excerpt import Excerpt
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.frozen import mutable
 
 _PROBE_BYTES: Final = 1 << 14
 _RECOVERY_BYTES: Final = 1 << 20

@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Final, NamedTuple
 
-from ktui._adapters.client.batches.record_batch import RecordBatch
-from ktui._adapters.client.batches.verified import DamageKind
-from ktui._adapters.client.requests.fetch_wire import FetchedPartition
-from ktui._adapters.common.errors import ProtocolError
+from ktui.adapters.client.batches.record_batch import RecordBatch
+from ktui.adapters.client.batches.verified import DamageKind
+from ktui.adapters.client.requests.fetch_wire import FetchedPartition
+from ktui.adapters.common.errors import ProtocolError
 
 OUTCOME_UNKNOWN: Final = "the marker of an earlier aborted transaction may be lost"
 

@@ -9,11 +9,11 @@ from collections.abc import Awaitable, Callable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from typing import Final, NamedTuple, Protocol
 
-from ktui._adapters.client.batches.aborted import AbortedTransactionFilter
-from ktui._adapters.client.batches.record_batch import RecordBatch
-from ktui._adapters.client.connections.bursts import burst
-from ktui._adapters.client.fetching.excerpt import Excerpt
-from ktui._adapters.client.fetching.inspection import (
+from ktui.adapters.client.batches.aborted import AbortedTransactionFilter
+from ktui.adapters.client.batches.record_batch import RecordBatch
+from ktui.adapters.client.connections.bursts import burst
+from ktui.adapters.client.fetching.excerpt import Excerpt
+from ktui.adapters.client.fetching.inspection import (
     Boundary,
     Finding,
     Inspection,
@@ -21,14 +21,14 @@ from ktui._adapters.client.fetching.inspection import (
     Probe,
     Probing,
 )
-from ktui._adapters.client.fetching.record_set import OUTCOME_UNKNOWN, Damage, RecordSet, offsets_of
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.client.requests.fetch import fetch_error
-from ktui._adapters.client.requests.fetch_wire import FetchedPartition
-from ktui._adapters.client.types import TopicPartition
-from ktui._adapters.common.concurrency import gather_all, gather_pair
-from ktui._adapters.common.errors import AdapterError, NoResponseError
-from ktui._adapters.common.request_errors import kafka_error
+from ktui.adapters.client.fetching.record_set import OUTCOME_UNKNOWN, Damage, RecordSet, offsets_of
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.requests.fetch import fetch_error
+from ktui.adapters.client.requests.fetch_wire import FetchedPartition
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.common.concurrency import gather_all, gather_pair
+from ktui.adapters.common.errors import AdapterError, NoResponseError
+from ktui.adapters.common.request_errors import kafka_error
 
 PROBE_RESPONSE_BYTES: Final = 1 << 30
 """Each probe has its own limit. One that the total cut short would look like the end of a segment."""

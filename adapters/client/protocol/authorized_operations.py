@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from typing import Final
 
-from ktui._adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.client.protocol.acl_operation import AclOperation
 
 __all__ = ["OPERATIONS_OMITTED", "AclOperation", "decode_authorized_operations"]
 

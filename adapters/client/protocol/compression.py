@@ -17,9 +17,9 @@ from typing import Final
 
 import cramjam
 
-from ktui._adapters.client.protocol.primitive_types import uvarint
-from ktui._adapters.common.errors import NotSupportedError, ProtocolError
-from ktui._adapters.common.formats import format_limit
+from ktui.adapters.client.protocol.primitive_types import uvarint
+from ktui.adapters.common.errors import NotSupportedError, ProtocolError
+from ktui.adapters.common.formats import format_limit
 
 MAX_DECOMPRESSED_BYTES: Final = 64 << 20
 """The maximum decompressed size of a batch. Larger batches are skipped, to bound memory use."""

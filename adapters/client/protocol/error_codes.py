@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Final
 
-from ktui._adapters.client.protocol.error_code_list import AUTHORIZATION_ERRORS, RETRIABLE, ErrorCode
-from ktui._adapters.common.errors import AuthorizationError, FailureKind, NotSupportedError, RequestError
+from ktui.adapters.client.protocol.error_code_list import AUTHORIZATION_ERRORS, RETRIABLE, ErrorCode
+from ktui.adapters.common.errors import AuthorizationError, FailureKind, NotSupportedError, RequestError
 
 __all__ = [
     "ErrorCode",

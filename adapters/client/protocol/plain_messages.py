@@ -11,7 +11,7 @@ from datetime import UTC, datetime, timedelta
 from types import SimpleNamespace
 from typing import Any, Final, NamedTuple
 
-from ktui._adapters.client.protocol.primitive_types import WireReader, uvarint, uvarint_bytes
+from ktui.adapters.client.protocol.primitive_types import WireReader, uvarint, uvarint_bytes
 
 Fields = Mapping[str, object]
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Final
 
-from ktui._adapters.client.protocol.plain_messages import (
+from ktui.adapters.client.protocol.plain_messages import (
     BOOL,
     DURATION,
     INT8,

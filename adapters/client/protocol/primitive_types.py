@@ -13,9 +13,9 @@ from contextlib import contextmanager
 from functools import lru_cache
 from typing import Final
 
-from ktui._adapters.common.errors import ProtocolError
+from ktui.adapters.common.errors import ProtocolError
 
-log = logging.getLogger("ktui.adapters.client.protocol.primitive_types")
+log = logging.getLogger(__name__)
 
 _INT16: Final = struct.Struct(">h")
 _INT32: Final = struct.Struct(">i")

@@ -11,7 +11,7 @@ from dataclasses import fields
 from functools import lru_cache
 from typing import Any, Final, NamedTuple, get_args, get_origin
 
-from ktui._adapters.client.protocol.primitive_types import log_trailing_bytes, uvarint
+from ktui.adapters.client.protocol.primitive_types import log_trailing_bytes, uvarint
 
 Skipper = Callable[[bytes, int], int]
 """A function that takes a value's position and returns the position after it.

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Final
 
-from ktui._adapters.cluster.topics import UNKNOWN_SETTINGS, TopicSettings
+from ktui.adapters.cluster.topics import UNKNOWN_SETTINGS, TopicSettings
 
 _UNCLEAN: Final = "unclean.leader.election.enable"
 TIERING_NAMES: Final = (

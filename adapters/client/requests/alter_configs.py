@@ -9,11 +9,11 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping
 from enum import IntEnum
 
-from ktui._adapters.client.connections.codec import ApiKey, exchange
-from ktui._adapters.client.connections.link import Link
-from ktui._adapters.client.requests.change_result import ChangeResult
-from ktui._adapters.client.requests.config_values import ConfigResourceType
-from ktui._adapters.common.errors import ProtocolError
+from ktui.adapters.client.connections.codec import ApiKey, exchange
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.requests.change_result import ChangeResult
+from ktui.adapters.client.requests.config_values import ConfigResourceType
+from ktui.adapters.common.errors import ProtocolError
 
 
 class ConfigStep(IntEnum):

@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Mapping
 from datetime import timedelta
 
-from ktui._adapters.client.connections.codec import ApiKey, exchange
-from ktui._adapters.client.connections.link import Link
-from ktui._adapters.client.protocol.error_codes import raise_for_code
-from ktui._adapters.client.requests.change_result import ChangeResult
+from ktui.adapters.client.connections.codec import ApiKey, exchange
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.protocol.error_codes import raise_for_code
+from ktui.adapters.client.requests.change_result import ChangeResult
 
 NewReplicas = Mapping[str, Mapping[int, tuple[int, ...] | None]]
 """The target replicas by topic and partition index, preferred leader first. None cancels the reassignment."""

@@ -8,11 +8,11 @@ from dataclasses import field
 from typing import Final
 
 from ktui import __version__
-from ktui._adapters.client.connections.codec import ApiKey, exchange
-from ktui._adapters.client.connections.link import Link, VersionRange
-from ktui._adapters.client.protocol.error_codes import raise_for_code
-from ktui._adapters.cluster.model import Mode
-from ktui._frozen import frozen
+from ktui.adapters.client.connections.codec import ApiKey, exchange
+from ktui.adapters.client.connections.link import Link, VersionRange
+from ktui.adapters.client.protocol.error_codes import raise_for_code
+from ktui.adapters.cluster.model import Mode
+from ktui.frozen import frozen
 
 METADATA_VERSION: Final = "metadata.version"
 

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from typing import Final
 
-from ktui._adapters.client.connections.link import Link
-from ktui._adapters.client.protocol.topic_settings import BROKER_NAMES, broker_settings
-from ktui._adapters.client.requests.broker_configs import describe_broker_config_entries
-from ktui._adapters.client.requests.config_values import ConfigSource, decode_config_source
-from ktui._adapters.cluster.topics import TopicSettings
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.protocol.topic_settings import BROKER_NAMES, broker_settings
+from ktui.adapters.client.requests.broker_configs import describe_broker_config_entries
+from ktui.adapters.client.requests.config_values import ConfigSource, decode_config_source
+from ktui.adapters.cluster.topics import TopicSettings
 
 _STATIC_SOURCES: Final = frozenset({ConfigSource.STATIC, ConfigSource.DEFAULT})
 

@@ -5,11 +5,11 @@ Log levels exist only in the broker's memory, so the link must lead to that brok
 
 from __future__ import annotations
 
-from ktui._adapters.client.connections.link import Link
-from ktui._adapters.client.requests.alter_configs import ConfigStep, alter_configs
-from ktui._adapters.client.requests.broker_configs import describe_broker_config_entries
-from ktui._adapters.client.requests.change_result import ChangeResult
-from ktui._adapters.client.requests.config_values import ConfigResourceType
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.requests.alter_configs import ConfigStep, alter_configs
+from ktui.adapters.client.requests.broker_configs import describe_broker_config_entries
+from ktui.adapters.client.requests.change_result import ChangeResult
+from ktui.adapters.client.requests.config_values import ConfigResourceType
 
 
 async def describe_loggers(link: Link, broker: int) -> dict[str, str]:

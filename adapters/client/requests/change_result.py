@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from typing import Any
 
-from ktui._adapters.client.protocol.error_codes import describe_error_code, error_code_name
-from ktui._frozen import frozen
+from ktui.adapters.client.protocol.error_codes import describe_error_code, error_code_name
+from ktui.frozen import frozen
 
 
 @frozen

@@ -2,17 +2,17 @@
 
 from __future__ import annotations
 
-from ktui._adapters.client.connections.codec import ApiKey, supports
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.client.connections.identity import ClusterIdentity
-from ktui._adapters.client.connections.link import Link
-from ktui._adapters.client.connections.pool import BrokerPool
-from ktui._adapters.client.connections.request_frames import RawRequest
-from ktui._adapters.client.protocol.primitive_types import WireReader, decoding
-from ktui._adapters.client.requests.metadata.header import MetadataHeader, read_header
-from ktui._adapters.client.requests.metadata.layout import metadata_layout
-from ktui._adapters.client.requests.metadata.request import encode_metadata, fetch_metadata
-from ktui._adapters.common.addresses import Address
+from ktui.adapters.client.connections.codec import ApiKey, supports
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.connections.identity import ClusterIdentity
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.connections.request_frames import RawRequest
+from ktui.adapters.client.protocol.primitive_types import WireReader, decoding
+from ktui.adapters.client.requests.metadata.header import MetadataHeader, read_header
+from ktui.adapters.client.requests.metadata.layout import metadata_layout
+from ktui.adapters.client.requests.metadata.request import encode_metadata, fetch_metadata
+from ktui.adapters.common.addresses import Address
 
 _FIRST_VERSION_WITH_ID = 2
 _COMMON_VERSION = 4
@@ -27,7 +27,7 @@ async def read_cluster_id(link: Link) -> str | None:
     """
     if ApiKey.METADATA not in await link.versions():
         # Imported late, because `status` sends its first request before the Metadata decoder is loaded.
-        from ktui._adapters.client.requests.describe_cluster import read_controller_cluster_id
+        from ktui.adapters.client.requests.describe_cluster import read_controller_cluster_id
 
         return await read_controller_cluster_id(link) or None
     if not await supports(link, ApiKey.METADATA, _FIRST_VERSION_WITH_ID):

@@ -7,11 +7,11 @@ from contextlib import contextmanager
 from contextvars import ContextVar
 from typing import Final, Protocol, TypeAlias, TypeVar, cast
 
-from ktui._adapters.client.connections.blocking.classify import is_zookeeper_broker
-from ktui._adapters.client.connections.link import Link
-from ktui._adapters.client.connections.pool import AnyLink, NodeLink
-from ktui._adapters.client.requests.config_values import ConfigValue
-from ktui._adapters.common.errors import RequestError
+from ktui.adapters.client.connections.blocking.classify import is_zookeeper_broker
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.connections.pool import AnyLink, NodeLink
+from ktui.adapters.client.requests.config_values import ConfigValue
+from ktui.adapters.common.errors import RequestError
 
 T = TypeVar("T")
 Configs: TypeAlias = Mapping[str, ConfigValue]

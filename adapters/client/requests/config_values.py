@@ -6,7 +6,7 @@ from collections.abc import Iterable, Mapping
 from enum import IntEnum, StrEnum
 from typing import Any, Final
 
-from ktui._frozen import frozen
+from ktui.frozen import frozen
 
 
 class ConfigResourceType(IntEnum):

@@ -7,10 +7,10 @@ from dataclasses import field, replace
 from datetime import timedelta
 from typing import Any, Final
 
-from ktui._adapters.client.connections.codec import ApiKey, exchange, topic_id_bytes
-from ktui._adapters.client.connections.link import Link
-from ktui._adapters.client.requests.change_result import ChangeResult
-from ktui._frozen import frozen
+from ktui.adapters.client.connections.codec import ApiKey, exchange, topic_id_bytes
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.requests.change_result import ChangeResult
+from ktui.frozen import frozen
 
 _FIRST_WITH_DEFAULTS: Final = 4
 """The first version that can leave the partition count and replication factor to the cluster."""

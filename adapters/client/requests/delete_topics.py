@@ -7,11 +7,11 @@ from datetime import timedelta
 from typing import Any, Final
 from uuid import UUID
 
-from ktui._adapters.client.connections.codec import ApiKey, exchange, negotiate_version, topic_id_bytes
-from ktui._adapters.client.connections.link import Link
-from ktui._adapters.client.requests.change_result import ChangeResult
-from ktui._adapters.common.errors import ProtocolError
-from ktui._frozen import frozen
+from ktui.adapters.client.connections.codec import ApiKey, exchange, negotiate_version, topic_id_bytes
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.requests.change_result import ChangeResult
+from ktui.adapters.common.errors import ProtocolError
+from ktui.frozen import frozen
 
 _FIRST_WITH_IDS: Final = 6
 

@@ -5,17 +5,17 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
-from ktui._adapters.client.connections.codec import ApiKey, exchange, supports
-from ktui._adapters.client.connections.gate.denials import unless_denied
-from ktui._adapters.client.connections.link import Link
-from ktui._adapters.client.protocol.authorized_operations import AclOperation, decode_authorized_operations
-from ktui._adapters.client.protocol.error_codes import raise_for_code
-from ktui._adapters.client.requests.metadata.decoder import MetadataDecoder
-from ktui._adapters.client.requests.metadata.request import fetch_metadata
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.errors import NotSupportedError, RequestError
-from ktui._adapters.common.steps import run_steps
-from ktui._frozen import frozen
+from ktui.adapters.client.connections.codec import ApiKey, exchange, supports
+from ktui.adapters.client.connections.gate.denials import unless_denied
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.protocol.authorized_operations import AclOperation, decode_authorized_operations
+from ktui.adapters.client.protocol.error_codes import raise_for_code
+from ktui.adapters.client.requests.metadata.decoder import MetadataDecoder
+from ktui.adapters.client.requests.metadata.request import fetch_metadata
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import NotSupportedError, RequestError
+from ktui.adapters.common.steps import run_steps
+from ktui.frozen import frozen
 
 _BROKERS = 1
 """The endpoint type for brokers."""

@@ -5,20 +5,20 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any, Final
 
-from ktui._adapters.client.connections.codec import ApiKey, exchange
-from ktui._adapters.client.connections.gate.denials import unless_denied
-from ktui._adapters.client.connections.link import Link
-from ktui._adapters.client.protocol.error_codes import (
+from ktui.adapters.client.connections.codec import ApiKey, exchange
+from ktui.adapters.client.connections.gate.denials import unless_denied
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.protocol.error_codes import (
     ErrorCode,
     describe_error_code,
     error_code_name,
     raise_for_code,
 )
-from ktui._adapters.cluster.model import Quorum, QuorumReplica
-from ktui._adapters.cluster.topic_ids import topic_id_text
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.errors import ProtocolError, RequestError
-from ktui._frozen import frozen
+from ktui.adapters.cluster.model import Quorum, QuorumReplica
+from ktui.adapters.cluster.topic_ids import topic_id_text
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import ProtocolError, RequestError
+from ktui.frozen import frozen
 
 _METADATA_PARTITION: Final = {"topic_name": "__cluster_metadata", "partitions": [{"partition_index": 0}]}
 _PERMISSION: Final = "Describe on Cluster"

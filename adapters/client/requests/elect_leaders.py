@@ -6,10 +6,10 @@ from collections.abc import Mapping, Sequence
 from datetime import timedelta
 from typing import Final
 
-from ktui._adapters.client.connections.codec import ApiKey, exchange
-from ktui._adapters.client.connections.link import Link
-from ktui._adapters.client.protocol.error_codes import ErrorCode, raise_for_code
-from ktui._adapters.client.requests.change_result import ChangeResult
+from ktui.adapters.client.connections.codec import ApiKey, exchange
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.protocol.error_codes import ErrorCode, raise_for_code
+from ktui.adapters.client.requests.change_result import ChangeResult
 
 _PREFERRED: Final = 0
 _UNCLEAN: Final = 1

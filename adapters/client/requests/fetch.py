@@ -4,20 +4,20 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from ktui._adapters.client.connections.gate.denials import Denials
-from ktui._adapters.client.connections.link import Link
-from ktui._adapters.client.protocol.error_codes import error_for_code
-from ktui._adapters.client.requests import fetch_wire
-from ktui._adapters.client.requests.fetch_wire import (
+from ktui.adapters.client.connections.gate.denials import Denials
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.protocol.error_codes import error_for_code
+from ktui.adapters.client.requests import fetch_wire
+from ktui.adapters.client.requests.fetch_wire import (
     FetchedPartition,
     FetchOptions,
     FetchResponse,
     PartitionFetch,
     TopicFetch,
 )
-from ktui._adapters.client.types import TopicPartition
-from ktui._adapters.common.errors import AdapterError
-from ktui._frozen import frozen
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.common.errors import AdapterError
+from ktui.frozen import frozen
 
 
 @frozen

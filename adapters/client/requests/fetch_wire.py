@@ -9,9 +9,9 @@ import struct
 from collections.abc import Sequence
 from typing import Final, NamedTuple
 
-from ktui._adapters.client.connections.link import VersionRange
-from ktui._adapters.client.protocol.primitive_types import WireReader, decoding, uvarint, uvarint_bytes
-from ktui._adapters.common.errors import NotSupportedError, VersionMismatchError
+from ktui.adapters.client.connections.link import VersionRange
+from ktui.adapters.client.protocol.primitive_types import WireReader, decoding, uvarint, uvarint_bytes
+from ktui.adapters.common.errors import NotSupportedError, VersionMismatchError
 
 API_KEY: Final = 1
 LOWEST: Final = 4

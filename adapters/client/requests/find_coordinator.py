@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from typing import Final
 
-from ktui._adapters.client.connections.codec import ApiKey, exchange
-from ktui._adapters.client.connections.gate.denials import unless_denied
-from ktui._adapters.client.connections.link import Link
-from ktui._adapters.client.protocol.error_codes import raise_for_code
-from ktui._adapters.client.types import CoordinatorType
+from ktui.adapters.client.connections.codec import ApiKey, exchange
+from ktui.adapters.client.connections.gate.denials import unless_denied
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.protocol.error_codes import raise_for_code
+from ktui.adapters.client.types import CoordinatorType
 
 _HIGHEST: Final = 4
 _FIRST_WITH_KEY_TYPE: Final = 1

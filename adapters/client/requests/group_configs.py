@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-from ktui._adapters.client.connections.codec import ApiKey, exchange
-from ktui._adapters.client.connections.gate.denials import unless_denied
-from ktui._adapters.client.connections.link import Link
-from ktui._adapters.client.protocol.error_codes import ErrorCode, error_for_code
-from ktui._adapters.client.requests.config_values import ConfigResourceType, ConfigValue, config_values
-from ktui._adapters.common.errors import NotSupportedError, ProtocolError
+from ktui.adapters.client.connections.codec import ApiKey, exchange
+from ktui.adapters.client.connections.gate.denials import unless_denied
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.protocol.error_codes import ErrorCode, error_for_code
+from ktui.adapters.client.requests.config_values import ConfigResourceType, ConfigValue, config_values
+from ktui.adapters.common.errors import NotSupportedError, ProtocolError
 
 
 async def describe_group_configs(

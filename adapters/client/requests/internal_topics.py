@@ -8,11 +8,11 @@ from __future__ import annotations
 from collections.abc import Collection, Mapping
 from typing import Final
 
-from ktui._adapters.client.connections.link import Link
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.client.requests.broker_configs import describe_broker_configs
-from ktui._adapters.client.requests.metadata.named import read_named_metadata
-from ktui._adapters.cluster.topic_names import OFFSETS_TOPIC, SHARE_STATE_TOPIC, TRANSACTION_TOPIC
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.requests.broker_configs import describe_broker_configs
+from ktui.adapters.client.requests.metadata.named import read_named_metadata
+from ktui.adapters.cluster.topic_names import OFFSETS_TOPIC, SHARE_STATE_TOPIC, TRANSACTION_TOPIC
 
 REPLICATION_SETTINGS: Final[Mapping[str, str]] = {
     OFFSETS_TOPIC: "offsets.topic.replication.factor",

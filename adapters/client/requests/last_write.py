@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Mapping, Sequence
 
-from ktui._adapters.client.connections.link import Link
-from ktui._adapters.client.requests.offsets.search import search_offsets
-from ktui._adapters.client.requests.offsets.wire import MAX_TIMESTAMP
-from ktui._adapters.client.types import OffsetSearch, TopicPartition
-from ktui._adapters.common.errors import AdapterError, NotSupportedError
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.requests.offsets.search import search_offsets
+from ktui.adapters.client.requests.offsets.wire import MAX_TIMESTAMP
+from ktui.adapters.client.types import OffsetSearch, TopicPartition
+from ktui.adapters.common.errors import AdapterError, NotSupportedError
 
 
 async def max_timestamps(

@@ -6,14 +6,14 @@ from collections.abc import Mapping, Sequence
 from datetime import timedelta
 from typing import Final
 
-from ktui._adapters.client.connections.codec import ApiKey, exchange
-from ktui._adapters.client.connections.gate.denials import Denials
-from ktui._adapters.client.connections.link import Link
-from ktui._adapters.client.protocol.error_codes import error_for_code
-from ktui._adapters.client.requests.offsets.chunks import chunk_partitions
-from ktui._adapters.client.requests.offsets.wire import DEBUGGING_REPLICA, EARLIEST_LOCAL, FIRST_VERSIONS
-from ktui._adapters.client.types import OffsetSpec
-from ktui._adapters.common.errors import RequestError
+from ktui.adapters.client.connections.codec import ApiKey, exchange
+from ktui.adapters.client.connections.gate.denials import Denials
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.protocol.error_codes import error_for_code
+from ktui.adapters.client.requests.offsets.chunks import chunk_partitions
+from ktui.adapters.client.requests.offsets.wire import DEBUGGING_REPLICA, EARLIEST_LOCAL, FIRST_VERSIONS
+from ktui.adapters.client.types import OffsetSpec
+from ktui.adapters.common.errors import RequestError
 
 _NO_REPLICA: Final = -1
 """The replica ID of consumers. A broker's ID would get a different response."""

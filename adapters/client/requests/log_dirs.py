@@ -11,19 +11,19 @@ from collections.abc import Mapping, Sequence
 from dataclasses import field
 from typing import Final
 
-from ktui._adapters.client.connections.codec import ApiKey, get_codec, negotiate_version
-from ktui._adapters.client.connections.gate.denials import unless_denied
-from ktui._adapters.client.connections.link import Link
-from ktui._adapters.client.protocol.error_codes import (
+from ktui.adapters.client.connections.codec import ApiKey, get_codec, negotiate_version
+from ktui.adapters.client.connections.gate.denials import unless_denied
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.protocol.error_codes import (
     ErrorCode,
     describe_error_code,
     error_for_code,
     raise_for_code,
 )
-from ktui._adapters.client.protocol.primitive_types import WireReader, decoding, skip_tagged_fields
-from ktui._adapters.cluster.model import LogDirUsage
-from ktui._adapters.common.steps import Steps, StepTimer, run_steps
-from ktui._frozen import frozen
+from ktui.adapters.client.protocol.primitive_types import WireReader, decoding, skip_tagged_fields
+from ktui.adapters.cluster.model import LogDirUsage
+from ktui.adapters.common.steps import Steps, StepTimer, run_steps
+from ktui.frozen import frozen
 
 _PERMISSION: Final = "Describe on Cluster"
 _REPLICA: Final = struct.Struct(">iqq?")

@@ -16,17 +16,17 @@ from datetime import timedelta
 from types import SimpleNamespace
 from typing import Any, Final
 
-from ktui._adapters.client.connections.codec import ApiKey, Fields
-from ktui._adapters.client.connections.gate.denials import unless_denied
-from ktui._adapters.client.connections.link import Link
-from ktui._adapters.client.protocol.error_codes import (
+from ktui.adapters.client.connections.codec import ApiKey, Fields
+from ktui.adapters.client.connections.gate.denials import unless_denied
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.protocol.error_codes import (
     ErrorCode,
     describe_error_code,
     error_code_name,
     error_for_code,
     raise_for_code,
 )
-from ktui._adapters.client.protocol.plain_messages import (
+from ktui.adapters.client.protocol.plain_messages import (
     DURATION,
     INT8,
     INT16,
@@ -42,11 +42,11 @@ from ktui._adapters.client.protocol.plain_messages import (
     struct_array,
     struct_of,
 )
-from ktui._adapters.client.protocol.primitive_types import decoding
-from ktui._adapters.client.requests.api_versions import ping
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.errors import AuthorizationError, NotSupportedError, ProtocolError, RequestError
-from ktui._frozen import frozen
+from ktui.adapters.client.protocol.primitive_types import decoding
+from ktui.adapters.client.requests.api_versions import ping
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import AuthorizationError, NotSupportedError, ProtocolError, RequestError
+from ktui.frozen import frozen
 
 NO_NODE_ID: Final = -1
 """The replica ID of a client outside the quorum, and the ID of an unknown leader."""

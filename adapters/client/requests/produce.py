@@ -10,16 +10,16 @@ from collections.abc import Iterable, Mapping
 from datetime import timedelta
 from typing import Any, Final, NamedTuple
 
-from ktui._adapters.client.batches.builder import ProducerId
-from ktui._adapters.client.connections.codec import ApiKey, exchange, get_codec
-from ktui._adapters.client.connections.link import Link
-from ktui._adapters.client.protocol.error_codes import (
+from ktui.adapters.client.batches.builder import ProducerId
+from ktui.adapters.client.connections.codec import ApiKey, exchange, get_codec
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.protocol.error_codes import (
     ErrorCode,
     describe_error_code,
     error_for_code,
 )
-from ktui._adapters.client.types import TopicPartition
-from ktui._adapters.common.errors import RequestError
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.common.errors import RequestError
 
 _HIGHEST: Final = 2
 _LOWEST_PRODUCE: Final = 3

@@ -7,10 +7,10 @@ from collections.abc import Mapping
 from datetime import timedelta
 from uuid import UUID
 
-from ktui._adapters.client.connections.codec import ApiKey, exchange
-from ktui._adapters.client.connections.link import Link
-from ktui._adapters.client.requests.change_result import ChangeResult
-from ktui._adapters.common.addresses import Address
+from ktui.adapters.client.connections.codec import ApiKey, exchange
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.requests.change_result import ChangeResult
+from ktui.adapters.common.addresses import Address
 
 
 async def add_raft_voter(

@@ -10,10 +10,10 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Final
 
-from ktui._adapters.client.connections.link import Link
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.client.requests.fetch import FetchedTopic, fetch
-from ktui._adapters.client.requests.fetch_wire import FetchOptions, PartitionFetch
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.requests.fetch import FetchedTopic, fetch
+from ktui.adapters.client.requests.fetch_wire import FetchOptions, PartitionFetch
 
 NO_EPOCH: Final = -1
 """The epoch of a log that never had a record."""

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from ktui._adapters.client.connections.codec import ApiKey, exchange
-from ktui._adapters.client.connections.link import Link
+from ktui.adapters.client.connections.codec import ApiKey, exchange
+from ktui.adapters.client.connections.link import Link
 
 
 async def enabled_mechanisms(link: Link) -> tuple[str, ...]:

@@ -6,11 +6,11 @@ import asyncio
 from collections.abc import Mapping, Sequence
 from typing import Final
 
-from ktui._adapters.client.connections.link import Link
-from ktui._adapters.client.requests.config_reader import config_reader_for
-from ktui._adapters.client.requests.config_values import ConfigValue
-from ktui._adapters.client.requests.topic_settings import fetch_config_values
-from ktui._adapters.common.errors import ProtocolError, RequestError
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.requests.config_reader import config_reader_for
+from ktui.adapters.client.requests.config_values import ConfigValue
+from ktui.adapters.client.requests.topic_settings import fetch_config_values
+from ktui.adapters.common.errors import ProtocolError, RequestError
 
 TOPICS_PER_REQUEST: Final = 1000
 """The maximum topics per request, because a response is decoded without yielding to the event loop."""

@@ -12,8 +12,8 @@ from dataclasses import replace
 from decimal import Decimal
 from typing import Final
 
-from ktui._adapters.client.requests.config_values import ConfigSource, ConfigSynonym, ConfigType, ConfigValue
-from ktui._adapters.cluster.redaction import is_sensitive
+from ktui.adapters.client.requests.config_values import ConfigSource, ConfigSynonym, ConfigType, ConfigValue
+from ktui.adapters.cluster.redaction import is_sensitive
 
 _SAME_NAME: Final = (
     "compression.type", "compression.gzip.level", "compression.lz4.level", "compression.zstd.level",

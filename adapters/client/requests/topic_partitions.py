@@ -5,13 +5,13 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Any, Final
 
-from ktui._adapters.client.connections.codec import ApiKey, exchange
-from ktui._adapters.client.connections.gate.denials import unless_denied
-from ktui._adapters.client.connections.link import Link
-from ktui._adapters.client.protocol.authorized_operations import AclOperation, decode_authorized_operations
-from ktui._adapters.client.protocol.error_codes import raise_for_code
-from ktui._adapters.common.errors import ProtocolError
-from ktui._frozen import frozen
+from ktui.adapters.client.connections.codec import ApiKey, exchange
+from ktui.adapters.client.connections.gate.denials import unless_denied
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.protocol.authorized_operations import AclOperation, decode_authorized_operations
+from ktui.adapters.client.protocol.error_codes import raise_for_code
+from ktui.adapters.common.errors import ProtocolError
+from ktui.frozen import frozen
 
 PARTITIONS_PER_PAGE: Final = 2000
 """The number of partitions per response, which is the brokers' default max.request.partition.size.limit."""

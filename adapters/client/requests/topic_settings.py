@@ -11,22 +11,22 @@ import struct
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import Final, Generic, NamedTuple, TypeAlias, TypeVar
 
-from ktui._adapters.client.connections.codec import ApiKey, negotiate_version
-from ktui._adapters.client.connections.gate.denials import Denials
-from ktui._adapters.client.connections.link import Link
-from ktui._adapters.client.protocol.error_codes import error_for_code
-from ktui._adapters.client.protocol.primitive_types import WireReader, decoding, uvarint, uvarint_bytes
-from ktui._adapters.client.protocol.topic_settings import topic_settings
-from ktui._adapters.client.requests.config_reader import config_reader_for, convert_configs
-from ktui._adapters.client.requests.config_values import (
+from ktui.adapters.client.connections.codec import ApiKey, negotiate_version
+from ktui.adapters.client.connections.gate.denials import Denials
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.protocol.error_codes import error_for_code
+from ktui.adapters.client.protocol.primitive_types import WireReader, decoding, uvarint, uvarint_bytes
+from ktui.adapters.client.protocol.topic_settings import topic_settings
+from ktui.adapters.client.requests.config_reader import config_reader_for, convert_configs
+from ktui.adapters.client.requests.config_values import (
     ConfigSource,
     ConfigSynonym,
     ConfigValue,
     decode_config_source,
     decode_config_type,
 )
-from ktui._adapters.cluster.topics import TopicSettings
-from ktui._adapters.common.errors import RequestError
+from ktui.adapters.cluster.topics import TopicSettings
+from ktui.adapters.common.errors import RequestError
 
 S = TypeVar("S")
 _Entry: TypeAlias = tuple[str, str | None, bytes, int, str | None, tuple[ConfigSynonym, ...]]

@@ -6,11 +6,11 @@ import asyncio
 from collections.abc import Collection, Iterable, Sequence
 from typing import Final
 
-from ktui._adapters.client.connections.codec import ApiKey, exchange
-from ktui._adapters.client.connections.gate.denials import Denials
-from ktui._adapters.client.connections.link import Link
-from ktui._adapters.client.protocol.error_codes import ErrorCode, error_for_code, raise_for_code
-from ktui._frozen import frozen
+from ktui.adapters.client.connections.codec import ApiKey, exchange
+from ktui.adapters.client.connections.gate.denials import Denials
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.protocol.error_codes import ErrorCode, error_for_code, raise_for_code
+from ktui.frozen import frozen
 
 _MESSAGES: Final[dict[int, str]] = {
     ErrorCode.COORDINATOR_LOAD_IN_PROGRESS: "the transaction coordinator is still loading",

@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from ktui._adapters.client.connections.codec import ApiKey, exchange
-from ktui._adapters.client.connections.link import Link
-from ktui._adapters.client.requests.change_result import ChangeResult
+from ktui.adapters.client.connections.codec import ApiKey, exchange
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.requests.change_result import ChangeResult
 
 
 async def unregister_broker(link: Link, broker_id: int) -> ChangeResult:

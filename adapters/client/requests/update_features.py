@@ -6,9 +6,9 @@ from collections.abc import Mapping
 from datetime import timedelta
 from typing import Final
 
-from ktui._adapters.client.connections.codec import ApiKey, exchange
-from ktui._adapters.client.connections.link import Link
-from ktui._adapters.client.requests.change_result import ChangeResult
+from ktui.adapters.client.connections.codec import ApiKey, exchange
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.requests.change_result import ChangeResult
 
 _UPGRADE: Final = 1
 """`FeatureUpdate.UpgradeType`. The controller then refuses to lower a level."""

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from typing import Final
 
-from ktui._adapters.client.connections.codec import ApiKey, exchange, supports
-from ktui._adapters.client.connections.link import Link
-from ktui._adapters.client.requests.change_result import ChangeResult
-from ktui._adapters.client.requests.describe_producers import ActiveProducer
-from ktui._adapters.client.types import TopicPartition
-from ktui._adapters.common.errors import ProtocolError
+from ktui.adapters.client.connections.codec import ApiKey, exchange, supports
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.requests.change_result import ChangeResult
+from ktui.adapters.client.requests.describe_producers import ActiveProducer
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.common.errors import ProtocolError
 
 _HIGHEST: Final = 2
 _LEGACY_TRANSACTION_VERSION: Final = 0

@@ -13,20 +13,20 @@ from functools import partial
 from math import inf
 from typing import Final, NamedTuple, TypeAlias
 
-from ktui._adapters.client.client import KafkaClient
-from ktui._adapters.client.connections.link import Link
-from ktui._adapters.client.leaders import LeaderMap
-from ktui._adapters.client.reader import Fetcher, OffsetOutOfRangeError, PartitionReader
-from ktui._adapters.client.requests.offsets.search import search_offsets
-from ktui._adapters.client.requests.offsets.wire import EARLIEST_LOCAL, MAX_TIMESTAMP
-from ktui._adapters.client.time_lookup.results import (
+from ktui.adapters.client.client import KafkaClient
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.leaders import LeaderMap
+from ktui.adapters.client.reader import Fetcher, OffsetOutOfRangeError, PartitionReader
+from ktui.adapters.client.requests.offsets.search import search_offsets
+from ktui.adapters.client.requests.offsets.wire import EARLIEST_LOCAL, MAX_TIMESTAMP
+from ktui.adapters.client.time_lookup.results import (
     NoRecord,
     Search,
     TimeResult,
     UntimedRecordsError,
 )
-from ktui._adapters.client.time_lookup.scan import Scan, Scanner, unconfirmed
-from ktui._adapters.client.types import (
+from ktui.adapters.client.time_lookup.scan import Scan, Scanner, unconfirmed
+from ktui.adapters.client.types import (
     OffsetAndTimestamp,
     OffsetRange,
     OffsetSearch,
@@ -35,9 +35,9 @@ from ktui._adapters.client.types import (
     TopicDescription,
     TopicPartition,
 )
-from ktui._adapters.cluster.topics import Topic
-from ktui._adapters.common.errors import AdapterError, NoResponseError, NotSupportedError
-from ktui._adapters.common.steps import Steps, run_steps, step_chunks
+from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.common.errors import AdapterError, NoResponseError, NotSupportedError
+from ktui.adapters.common.steps import Steps, run_steps, step_chunks
 
 MAX_OPTIONAL_SCANS: Final = 1_000
 """The number of partitions whose records a lookup reads at most, unless it must be exact."""

@@ -6,8 +6,8 @@ from collections.abc import Awaitable, Callable, Iterable, Mapping
 from enum import Enum, auto
 from typing import TypeAlias
 
-from ktui._adapters.client.types import OffsetAndTimestamp, OffsetSearch, Timestamps, TopicPartition
-from ktui._adapters.common.errors import AdapterError
+from ktui.adapters.client.types import OffsetAndTimestamp, OffsetSearch, Timestamps, TopicPartition
+from ktui.adapters.common.errors import AdapterError
 
 
 class NoRecord(Enum):

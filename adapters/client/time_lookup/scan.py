@@ -12,19 +12,19 @@ from dataclasses import dataclass
 from math import inf
 from typing import Final
 
-from ktui._adapters.client.batches.record_batch import RecordBatch
-from ktui._adapters.client.protocol.error_codes import ThrottledError
-from ktui._adapters.client.reader import Fetcher, OffsetOutOfRangeError, RecordSet
-from ktui._adapters.client.time_lookup.results import (
+from ktui.adapters.client.batches.record_batch import RecordBatch
+from ktui.adapters.client.protocol.error_codes import ThrottledError
+from ktui.adapters.client.reader import Fetcher, OffsetOutOfRangeError, RecordSet
+from ktui.adapters.client.time_lookup.results import (
     InconclusiveLookupError,
     NoRecord,
     Search,
     TimeResult,
     UntimedRecordsError,
 )
-from ktui._adapters.client.types import OffsetAndTimestamp, TopicPartition
-from ktui._adapters.common.errors import AdapterError, ProtocolError
-from ktui._adapters.common.steps import Steps, coalesce_steps, run_steps
+from ktui.adapters.client.types import OffsetAndTimestamp, TopicPartition
+from ktui.adapters.common.errors import AdapterError, ProtocolError
+from ktui.adapters.common.steps import Steps, coalesce_steps, run_steps
 
 MAX_READS: Final = 32
 """The most fetches for one partition. Each follows a probe, and that many probes bisect seven weeks."""
@@ -111,7 +111,7 @@ class Scan:
         if batch.magic > 1 and batch.max_timestamp < self.at_ms:
             yield OffsetAndTimestamp(batch.base_offset, batch.max_timestamp)
             return
-        from ktui._adapters.client.batches.compiled_reader import iter_record_chunks
+        from ktui.adapters.client.batches.compiled_reader import iter_record_chunks
 
         for chunk in iter_record_chunks(data, batch):
             for record in chunk:

@@ -7,8 +7,8 @@ from collections.abc import Sequence
 from dataclasses import field, replace
 from typing import Final
 
-from ktui._adapters.cluster.model import LogDirUsage
-from ktui._frozen import mutable
+from ktui.adapters.cluster.model import LogDirUsage
+from ktui.frozen import mutable
 
 FORECAST_HORIZON_S: Final = 86_400.0
 """The forecast horizon. A disk that fills up later than this is not reported."""

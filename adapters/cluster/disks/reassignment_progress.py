@@ -6,10 +6,10 @@ from collections.abc import Iterator, Mapping
 from dataclasses import field
 from typing import Final, TypeAlias
 
-from ktui._adapters.cluster.partitions import Column, column
-from ktui._adapters.cluster.replica_sets import lookup_replicas
-from ktui._adapters.cluster.topics import Topic, TopicMap
-from ktui._frozen import mutable
+from ktui.adapters.cluster.partitions import Column, column
+from ktui.adapters.cluster.replica_sets import lookup_replicas
+from ktui.adapters.cluster.topics import Topic, TopicMap
+from ktui.frozen import mutable
 
 STALLED_AFTER_S: Final = 600.0
 MAX_REPORT_AGE_S: Final = 300.0

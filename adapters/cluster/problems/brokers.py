@@ -7,11 +7,11 @@ from collections.abc import Collection, Iterator, Mapping
 from dataclasses import replace
 from typing import Final
 
-from ktui._adapters.cluster.broker_shares import EMPTY_SHARE
-from ktui._adapters.cluster.events import SourceName
-from ktui._adapters.cluster.health import PartitionClass
-from ktui._adapters.cluster.misreported_brokers import brokers_without_listener, hung_brokers, may_lead_unseen
-from ktui._adapters.cluster.model import (
+from ktui.adapters.cluster.broker_shares import EMPTY_SHARE
+from ktui.adapters.cluster.events import SourceName
+from ktui.adapters.cluster.health import PartitionClass
+from ktui.adapters.cluster.misreported_brokers import brokers_without_listener, hung_brokers, may_lead_unseen
+from ktui.adapters.cluster.model import (
     CLUSTER_MISMATCH,
     MISSING_LISTENER,
     NO_BROKER,
@@ -23,8 +23,8 @@ from ktui._adapters.cluster.model import (
     Mode,
     ReadFailure,
 )
-from ktui._adapters.cluster.problems.impact import impact_field, lacks_replica, may_refuse_writes
-from ktui._adapters.cluster.problems.node_states import (
+from ktui.adapters.cluster.problems.impact import impact_field, lacks_replica, may_refuse_writes
+from ktui.adapters.cluster.problems.node_states import (
     NodeCondition,
     broker_health,
     cut_off_since,
@@ -32,17 +32,17 @@ from ktui._adapters.cluster.problems.node_states import (
     has_running_controller,
     is_zookeeper_suspected,
 )
-from ktui._adapters.cluster.problems.replica_deficits import (
+from ktui.adapters.cluster.problems.replica_deficits import (
     DeficitCounts,
     ReplicaDeficit,
     count_deficits,
     count_offline,
     only_topic_with,
 )
-from ktui._adapters.cluster.topics import TopicMap
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.errors import FailureKind
-from ktui._adapters.problems.model import (
+from ktui.adapters.cluster.topics import TopicMap
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import FailureKind
+from ktui.adapters.problems.model import (
     Problem,
     ProblemImpact,
     ProblemKind,

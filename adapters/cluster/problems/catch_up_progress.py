@@ -6,10 +6,10 @@ from collections.abc import Iterable, Iterator, Mapping, Set
 from math import inf
 from typing import Final
 
-from ktui._adapters.cluster.broker_shares import EMPTY_SHARE, Shares
-from ktui._adapters.cluster.model import ClusterSnapshot
-from ktui._adapters.cluster.partitions import partition_at
-from ktui._adapters.problems.model import ProblemSubject
+from ktui.adapters.cluster.broker_shares import EMPTY_SHARE, Shares
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.cluster.partitions import partition_at
+from ktui.adapters.problems.model import ProblemSubject
 
 VALID_S: Final = 150.0
 """The time for which progress counts. It outlasts the longest interval between two reads of the replica sizes."""

@@ -8,30 +8,30 @@ from dataclasses import replace
 from math import inf
 from typing import Final, NamedTuple
 
-from ktui._adapters.cluster.broker_shares import EMPTY_SHARE
-from ktui._adapters.cluster.health import PartitionClass
-from ktui._adapters.cluster.model import BrokerState, ClusterSnapshot, Mode
-from ktui._adapters.cluster.partitions import Column, column
-from ktui._adapters.cluster.problems.brokers import (
+from ktui.adapters.cluster.broker_shares import EMPTY_SHARE
+from ktui.adapters.cluster.health import PartitionClass
+from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, Mode
+from ktui.adapters.cluster.partitions import Column, column
+from ktui.adapters.cluster.problems.brokers import (
     CLUSTER_UNREACHABLE_KEY,
     only_unavailable_topic,
     summarize_deficits,
 )
-from ktui._adapters.cluster.problems.catch_up_progress import CatchUpProgress
-from ktui._adapters.cluster.problems.node_states import cut_off_since
-from ktui._adapters.cluster.problems.partitions import problems_with_deficits
-from ktui._adapters.cluster.problems.replica_deficits import (
+from ktui.adapters.cluster.problems.catch_up_progress import CatchUpProgress
+from ktui.adapters.cluster.problems.node_states import cut_off_since
+from ktui.adapters.cluster.problems.partitions import problems_with_deficits
+from ktui.adapters.cluster.problems.replica_deficits import (
     UNWRITABLE_CLASSES,
     DeficitCounts,
     ReplicaDeficit,
     count_deficits,
     partition_deficits,
 )
-from ktui._adapters.cluster.problems.replication_links import Isolation, count_awaiting, find_isolated_brokers
-from ktui._adapters.cluster.problems.storage import failed_directories
-from ktui._adapters.common.formats import counted, join_with_conjunction, plural
-from ktui._adapters.problems.limits import ProblemLimits
-from ktui._adapters.problems.model import (
+from ktui.adapters.cluster.problems.replication_links import Isolation, count_awaiting, find_isolated_brokers
+from ktui.adapters.cluster.problems.storage import failed_directories
+from ktui.adapters.common.formats import counted, join_with_conjunction, plural
+from ktui.adapters.problems.limits import ProblemLimits
+from ktui.adapters.problems.model import (
     Problem,
     ProblemKind,
     ProblemSubject,

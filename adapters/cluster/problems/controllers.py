@@ -7,9 +7,9 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from typing import Final
 
-from ktui._adapters.cluster.events import SourceName
-from ktui._adapters.cluster.misreported_brokers import hung_brokers
-from ktui._adapters.cluster.model import (
+from ktui.adapters.cluster.events import SourceName
+from ktui.adapters.cluster.misreported_brokers import hung_brokers
+from ktui.adapters.cluster.model import (
     ZOOKEEPER_NOT_RESPONDING,
     ZOOKEEPER_SERVER,
     BrokerState,
@@ -19,14 +19,14 @@ from ktui._adapters.cluster.model import (
     Quorum,
     QuorumReplica,
 )
-from ktui._adapters.cluster.problems.brokers import CLUSTER_UNREACHABLE_KEY, down_broker_keys
-from ktui._adapters.cluster.problems.node_states import NodeCondition, broker_health, brokers_in, voter_health
-from ktui._adapters.cluster.problems.quorum_lag import has_current_log, lagging_voters
-from ktui._adapters.cluster.problems.quorum_replicas import controllers_to_add, replacement_of
-from ktui._adapters.cluster.problems.stalls import count_stalled
-from ktui._adapters.common.errors import FailureKind
-from ktui._adapters.common.text_only_failures import reports_refusal
-from ktui._adapters.problems.model import (
+from ktui.adapters.cluster.problems.brokers import CLUSTER_UNREACHABLE_KEY, down_broker_keys
+from ktui.adapters.cluster.problems.node_states import NodeCondition, broker_health, brokers_in, voter_health
+from ktui.adapters.cluster.problems.quorum_lag import has_current_log, lagging_voters
+from ktui.adapters.cluster.problems.quorum_replicas import controllers_to_add, replacement_of
+from ktui.adapters.cluster.problems.stalls import count_stalled
+from ktui.adapters.common.errors import FailureKind
+from ktui.adapters.common.text_only_failures import reports_refusal
+from ktui.adapters.problems.model import (
     Problem,
     ProblemImpact,
     ProblemKind,

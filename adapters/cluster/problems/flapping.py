@@ -7,10 +7,10 @@ from dataclasses import replace
 from math import ceil, inf
 from typing import Final, NamedTuple
 
-from ktui._adapters.cluster.model import BrokerState, ClusterSnapshot
-from ktui._adapters.cluster.problems.brokers import CLUSTER_UNREACHABLE_KEY, DOWN_BROKER_KINDS
-from ktui._adapters.common.formats import counted
-from ktui._adapters.problems.model import (
+from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
+from ktui.adapters.cluster.problems.brokers import CLUSTER_UNREACHABLE_KEY, DOWN_BROKER_KINDS
+from ktui.adapters.common.formats import counted
+from ktui.adapters.problems.model import (
     Problem,
     ProblemImpact,
     ProblemKind,

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from typing import Literal, TypeAlias
 
-from ktui._adapters.cluster.health import PartitionClass
-from ktui._adapters.cluster.problems.replica_deficits import ReplicaDeficit
+from ktui.adapters.cluster.health import PartitionClass
+from ktui.adapters.cluster.problems.replica_deficits import ReplicaDeficit
 
 ImpactField: TypeAlias = Literal[
     "offline", "refuse_writes", "one_from_refusing", "one_from_offline", "lack_a_copy"

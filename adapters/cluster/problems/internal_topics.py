@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from ktui._adapters.cluster.model import INTERNAL_TOPIC, ClusterSnapshot
-from ktui._adapters.cluster.problems.brokers import CLUSTER_UNREACHABLE_KEY
-from ktui._adapters.cluster.topic_names import OFFSETS_TOPIC
-from ktui._adapters.problems.model import Problem, ProblemKind, ProblemSubject, Severity, SuggestedAction
+from ktui.adapters.cluster.model import INTERNAL_TOPIC, ClusterSnapshot
+from ktui.adapters.cluster.problems.brokers import CLUSTER_UNREACHABLE_KEY
+from ktui.adapters.cluster.topic_names import OFFSETS_TOPIC
+from ktui.adapters.problems.model import Problem, ProblemKind, ProblemSubject, Severity, SuggestedAction
 
 
 def check_internal_topics(snapshot: ClusterSnapshot) -> Iterator[Problem]:

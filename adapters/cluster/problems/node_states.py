@@ -10,9 +10,9 @@ from dataclasses import replace
 from enum import StrEnum
 from typing import Final, NamedTuple
 
-from ktui._adapters.cluster.events import SourceName
-from ktui._adapters.cluster.misreported_brokers import brokers_without_listener, never_reached_brokers
-from ktui._adapters.cluster.model import (
+from ktui.adapters.cluster.events import SourceName
+from ktui.adapters.cluster.misreported_brokers import brokers_without_listener, never_reached_brokers
+from ktui.adapters.cluster.model import (
     CUT_OFF_FAULT,
     NO_ZOOKEEPER,
     Broker,
@@ -22,16 +22,16 @@ from ktui._adapters.cluster.model import (
     Mode,
     QuorumReplica,
 )
-from ktui._adapters.cluster.problems.quorum_lag import MAX_VOTER_LAG_S, has_current_log
-from ktui._adapters.cluster.problems.quorum_replicas import (
+from ktui.adapters.cluster.problems.quorum_lag import MAX_VOTER_LAG_S, has_current_log
+from ktui.adapters.cluster.problems.quorum_replicas import (
     MAX_FETCH_AGE_S,
     is_fetching,
     just_failed_voters,
     replacement_of,
     replicas_of,
 )
-from ktui._adapters.common.errors import FailureKind
-from ktui._adapters.problems.model import Problem
+from ktui.adapters.common.errors import FailureKind
+from ktui.adapters.problems.model import Problem
 
 _FETCH_INTERVAL_S: Final = 1.0
 """The longest time between two metadata fetches of a healthy node."""

@@ -9,16 +9,16 @@ from itertools import chain, islice
 from typing import Final
 from weakref import WeakKeyDictionary
 
-from ktui._adapters.cluster.deletions import find_deletion_blockers
-from ktui._adapters.cluster.model import SHARED_ADDRESS, BrokerState, ClusterSnapshot, Mode
-from ktui._adapters.cluster.partitions import Column, column, joined_columns
-from ktui._adapters.cluster.problems.brokers import DOWN_BROKER_KINDS, down_broker_keys
-from ktui._adapters.cluster.problems.partitions import MAX_LISTED_TOPICS
-from ktui._adapters.cluster.problems.spare_replicas import fewest_replicas, topics_without_spare_replica
-from ktui._adapters.cluster.replica_sets import lookup_replicas, may_have_single_replica
-from ktui._adapters.cluster.topics import Topic, TopicChunk
-from ktui._adapters.problems.limits import NO_LIMITS, ProblemLimits
-from ktui._adapters.problems.model import (
+from ktui.adapters.cluster.deletions import find_deletion_blockers
+from ktui.adapters.cluster.model import SHARED_ADDRESS, BrokerState, ClusterSnapshot, Mode
+from ktui.adapters.cluster.partitions import Column, column, joined_columns
+from ktui.adapters.cluster.problems.brokers import DOWN_BROKER_KINDS, down_broker_keys
+from ktui.adapters.cluster.problems.partitions import MAX_LISTED_TOPICS
+from ktui.adapters.cluster.problems.spare_replicas import fewest_replicas, topics_without_spare_replica
+from ktui.adapters.cluster.replica_sets import lookup_replicas, may_have_single_replica
+from ktui.adapters.cluster.topics import Topic, TopicChunk
+from ktui.adapters.problems.limits import NO_LIMITS, ProblemLimits
+from ktui.adapters.problems.model import (
     Problem,
     ProblemImpact,
     ProblemKind,

@@ -6,14 +6,14 @@ from collections import Counter
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from typing import Final
 
-from ktui._adapters.cluster.health import CLASSES_WORST_FIRST
-from ktui._adapters.cluster.model import ClusterSnapshot
-from ktui._adapters.cluster.problems.brokers import (
+from ktui.adapters.cluster.health import CLASSES_WORST_FIRST
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.cluster.problems.brokers import (
     CLUSTER_UNREACHABLE_KEY,
     DOWN_BROKER_KINDS,
     summarize_deficits,
 )
-from ktui._adapters.cluster.problems.replica_deficits import (
+from ktui.adapters.cluster.problems.replica_deficits import (
     UNWRITABLE_CLASSES,
     DeficitCounts,
     ReplicaDeficit,
@@ -21,10 +21,10 @@ from ktui._adapters.cluster.problems.replica_deficits import (
     count_deficits,
     partition_deficits,
 )
-from ktui._adapters.cluster.problems.storage import failed_directories
-from ktui._adapters.cluster.topics import Topic
-from ktui._adapters.problems.limits import ProblemLimits
-from ktui._adapters.problems.model import Problem, ProblemKind, ProblemSubject, Severity
+from ktui.adapters.cluster.problems.storage import failed_directories
+from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.problems.limits import ProblemLimits
+from ktui.adapters.problems.model import Problem, ProblemKind, ProblemSubject, Severity
 
 MAX_LISTED_TOPICS: Final = 50
 """The maximum number of topics that get their own problem. The rest are combined into one."""

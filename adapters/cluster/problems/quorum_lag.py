@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Final
 
-from ktui._adapters.cluster.model import ClusterSnapshot, QuorumReplica
+from ktui.adapters.cluster.model import ClusterSnapshot, QuorumReplica
 
 MAX_VOTER_LAG_S: Final = 5.0
 """The time within which a replica must have had the whole log to count as caught up."""

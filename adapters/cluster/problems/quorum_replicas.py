@@ -11,8 +11,8 @@ from dataclasses import replace
 from math import inf
 from typing import Final
 
-from ktui._adapters.cluster.model import ClusterSnapshot, Quorum, QuorumReplica
-from ktui._adapters.cluster.problems.quorum_lag import MAX_VOTER_LAG_S
+from ktui.adapters.cluster.model import ClusterSnapshot, Quorum, QuorumReplica
+from ktui.adapters.cluster.problems.quorum_lag import MAX_VOTER_LAG_S
 
 MAX_FETCH_AGE_S: Final = 5.0
 """The time within which a running node fetches the metadata log. It normally does so twice per second."""

@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterator
 from math import inf
 
-from ktui._adapters.cluster.model import ClusterSnapshot
-from ktui._adapters.cluster.problems.partitions import MAX_LISTED_PARTITIONS, MAX_LISTED_TOPICS
-from ktui._adapters.problems.limits import NO_LIMITS, ProblemLimits
-from ktui._adapters.problems.model import Problem, ProblemImpact, ProblemKind, ProblemSubject, Severity
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.cluster.problems.partitions import MAX_LISTED_PARTITIONS, MAX_LISTED_TOPICS
+from ktui.adapters.problems.limits import NO_LIMITS, ProblemLimits
+from ktui.adapters.problems.model import Problem, ProblemImpact, ProblemKind, ProblemSubject, Severity
 
 
 def check_stalled_reassignments(

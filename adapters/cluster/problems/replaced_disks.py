@@ -10,19 +10,19 @@ from dataclasses import replace
 from math import inf
 from typing import Final, NamedTuple
 
-from ktui._adapters.cluster.health import PartitionClass
-from ktui._adapters.cluster.model import Broker, ClusterSnapshot, Quorum
-from ktui._adapters.cluster.partitions import Column, column, partition_at
-from ktui._adapters.cluster.problems.brokers import down_broker_keys
-from ktui._adapters.cluster.problems.notes import single_replica_topics
-from ktui._adapters.cluster.problems.quorum_replicas import replacement_of, replicas_of
-from ktui._adapters.cluster.problems.replica_deficits import count_deficits
-from ktui._adapters.cluster.problems.unclean import UNATTENDED_RETENTION_S
-from ktui._adapters.cluster.replica_sets import intern_replicas
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.formats import first_few
-from ktui._adapters.problems.model import Problem, ProblemImpact, ProblemKind, ProblemSubject, Severity
-from ktui._frozen import mutable
+from ktui.adapters.cluster.health import PartitionClass
+from ktui.adapters.cluster.model import Broker, ClusterSnapshot, Quorum
+from ktui.adapters.cluster.partitions import Column, column, partition_at
+from ktui.adapters.cluster.problems.brokers import down_broker_keys
+from ktui.adapters.cluster.problems.notes import single_replica_topics
+from ktui.adapters.cluster.problems.quorum_replicas import replacement_of, replicas_of
+from ktui.adapters.cluster.problems.replica_deficits import count_deficits
+from ktui.adapters.cluster.problems.unclean import UNATTENDED_RETENTION_S
+from ktui.adapters.cluster.replica_sets import intern_replicas
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.formats import first_few
+from ktui.adapters.problems.model import Problem, ProblemImpact, ProblemKind, ProblemSubject, Severity
+from ktui.frozen import mutable
 
 _LOSS_KINDS: Final = (ProblemKind.UNCLEAN_ELECTION, ProblemKind.PARTITIONS_OFFLINE)
 _MAX_NAMED_PARTITIONS: Final = 5

@@ -12,16 +12,16 @@ from itertools import islice
 from typing import Final, NamedTuple, TypeAlias
 from weakref import WeakKeyDictionary
 
-from ktui._adapters.cluster.elections import CandidatesByTopic
-from ktui._adapters.cluster.health import (
+from ktui.adapters.cluster.elections import CandidatesByTopic
+from ktui.adapters.cluster.health import (
     PartitionClass,
     PartitionHealthKey,
     classify_by_numbers,
     select_partitions_to_classify,
 )
-from ktui._adapters.cluster.partitions import NO_LEADER, Column, joined_columns, partition_at
-from ktui._adapters.cluster.replica_sets import lookup_replicas
-from ktui._adapters.cluster.topics import Topic, TopicChunk, TopicMap, table_to_classify
+from ktui.adapters.cluster.partitions import NO_LEADER, Column, joined_columns, partition_at
+from ktui.adapters.cluster.replica_sets import lookup_replicas
+from ktui.adapters.cluster.topics import Topic, TopicChunk, TopicMap, table_to_classify
 
 
 class ReplicaDeficit(NamedTuple):

@@ -11,9 +11,9 @@ from collections.abc import Collection, Mapping, Set
 from typing import Final, NamedTuple
 from weakref import WeakKeyDictionary
 
-from ktui._adapters.cluster.partitions import Column, joined_columns
-from ktui._adapters.cluster.replica_sets import lookup_replicas
-from ktui._adapters.cluster.topics import TopicChunk, TopicMap
+from ktui.adapters.cluster.partitions import Column, joined_columns
+from ktui.adapters.cluster.replica_sets import lookup_replicas
+from ktui.adapters.cluster.topics import TopicChunk, TopicMap
 
 _COLUMNS: Final = (Column.LEADER, Column.REPLICAS, Column.ISR)
 _Link = tuple[int, int]

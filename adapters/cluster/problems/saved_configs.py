@@ -5,8 +5,8 @@ from __future__ import annotations
 from dataclasses import replace
 from math import inf
 
-from ktui._adapters.cluster.model import ClusterSnapshot
-from ktui._adapters.problems.model import Problem
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.problems.model import Problem
 
 
 def with_config_age(

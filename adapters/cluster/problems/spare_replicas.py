@@ -5,9 +5,9 @@ from __future__ import annotations
 from typing import Final
 from weakref import WeakKeyDictionary
 
-from ktui._adapters.cluster.partitions import Column, column, joined_columns
-from ktui._adapters.cluster.replica_sets import smallest_set_size
-from ktui._adapters.cluster.topics import Topic, TopicChunk
+from ktui.adapters.cluster.partitions import Column, column, joined_columns
+from ktui.adapters.cluster.replica_sets import smallest_set_size
+from ktui.adapters.cluster.topics import Topic, TopicChunk
 
 _by_chunk: Final[WeakKeyDictionary[TopicChunk, tuple[str, ...]]] = WeakKeyDictionary()
 

@@ -13,13 +13,13 @@ from itertools import compress
 from typing import Final, NamedTuple
 from weakref import WeakKeyDictionary
 
-from ktui._adapters.cluster.health import PartitionClass, classify_by_numbers
-from ktui._adapters.cluster.model import ClusterSnapshot
-from ktui._adapters.cluster.partitions import Column, column, joined_columns
-from ktui._adapters.cluster.problems.node_states import NodeCondition, brokers_in
-from ktui._adapters.cluster.replica_sets import intern_replicas, lookup_replicas, membership_mask
-from ktui._adapters.cluster.topics import Topic, TopicChunk, TopicMap
-from ktui._frozen import frozen
+from ktui.adapters.cluster.health import PartitionClass, classify_by_numbers
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.cluster.partitions import Column, column, joined_columns
+from ktui.adapters.cluster.problems.node_states import NodeCondition, brokers_in
+from ktui.adapters.cluster.replica_sets import intern_replicas, lookup_replicas, membership_mask
+from ktui.adapters.cluster.topics import Topic, TopicChunk, TopicMap
+from ktui.frozen import frozen
 
 _COLUMNS: Final = (Column.LEADER, Column.REPLICAS, Column.ISR)
 

@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from typing import Final
 
-from ktui._adapters.cluster.model import BrokerState, ClusterSnapshot, LogDirUsage
-from ktui._adapters.cluster.problems.brokers import DOWN_BROKER_KINDS, down_broker_keys, summarize_deficits
-from ktui._adapters.cluster.problems.replica_deficits import count_deficits
-from ktui._adapters.problems.model import (
+from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, LogDirUsage
+from ktui.adapters.cluster.problems.brokers import DOWN_BROKER_KINDS, down_broker_keys, summarize_deficits
+from ktui.adapters.cluster.problems.replica_deficits import count_deficits
+from ktui.adapters.problems.model import (
     Problem,
     ProblemImpact,
     ProblemKind,

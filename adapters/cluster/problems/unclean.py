@@ -9,10 +9,10 @@ from collections.abc import Mapping, Sequence
 from math import inf
 from typing import Final
 
-from ktui._adapters.cluster.elections import UncleanByTopic, UncleanElection
-from ktui._adapters.cluster.problems.partitions import MAX_LISTED_PARTITIONS, MAX_LISTED_TOPICS
-from ktui._adapters.problems.limits import ProblemLimits
-from ktui._adapters.problems.model import Problem, ProblemImpact, ProblemKind, ProblemSubject, Severity
+from ktui.adapters.cluster.elections import UncleanByTopic, UncleanElection
+from ktui.adapters.cluster.problems.partitions import MAX_LISTED_PARTITIONS, MAX_LISTED_TOPICS
+from ktui.adapters.problems.limits import ProblemLimits
+from ktui.adapters.problems.model import Problem, ProblemImpact, ProblemKind, ProblemSubject, Severity
 
 UNATTENDED_RETENTION_S: Final = 900.0
 """The time for which an election is listed when no user can dismiss it. Its alert must end, or it would hide

@@ -6,8 +6,8 @@ from collections.abc import Iterator
 from datetime import UTC, datetime
 from typing import Final
 
-from ktui._adapters.cluster.model import CERTIFICATE, OWN_CERTIFICATE, THROTTLE, ClusterSnapshot, ReadFailure
-from ktui._adapters.problems.model import (
+from ktui.adapters.cluster.model import CERTIFICATE, OWN_CERTIFICATE, THROTTLE, ClusterSnapshot, ReadFailure
+from ktui.adapters.problems.model import (
     Problem,
     ProblemImpact,
     ProblemKind,

@@ -5,15 +5,15 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import NamedTuple
 
-from ktui._adapters.cluster.broker_shares import EMPTY_SHARE
-from ktui._adapters.cluster.model import Broker, BrokerState, ClusterSnapshot
-from ktui._adapters.cluster.problems.node_states import (
+from ktui.adapters.cluster.broker_shares import EMPTY_SHARE
+from ktui.adapters.cluster.model import Broker, BrokerState, ClusterSnapshot
+from ktui.adapters.cluster.problems.node_states import (
     NodeCondition,
     broker_health,
     cut_off_since,
 )
-from ktui._adapters.cluster.problems.quorum_replicas import is_fetching
-from ktui._adapters.problems.model import Problem
+from ktui.adapters.cluster.problems.quorum_replicas import is_fetching
+from ktui.adapters.problems.model import Problem
 
 
 class Witnesses(NamedTuple):

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from ktui._adapters.cluster.model import WRONG_ADDRESS, ClusterSnapshot
-from ktui._adapters.cluster.problems.brokers import CLUSTER_UNREACHABLE_KEY
-from ktui._adapters.problems.model import Problem, ProblemKind, ProblemSubject, Severity, SuggestedAction
+from ktui.adapters.cluster.model import WRONG_ADDRESS, ClusterSnapshot
+from ktui.adapters.cluster.problems.brokers import CLUSTER_UNREACHABLE_KEY
+from ktui.adapters.problems.model import Problem, ProblemKind, ProblemSubject, Severity, SuggestedAction
 
 
 def check_wrong_addresses(snapshot: ClusterSnapshot) -> Iterator[Problem]:

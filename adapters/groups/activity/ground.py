@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
-from ktui._adapters.groups.activity.progress import REPEATS
+from ktui.adapters.groups.activity.progress import REPEATS
 
 
 class Ground(NamedTuple):

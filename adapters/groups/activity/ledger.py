@@ -6,14 +6,14 @@ from collections.abc import Callable, Mapping
 from math import inf
 from typing import Final
 
-from ktui._adapters.groups.activity.record import GroupRecord
-from ktui._adapters.groups.activity.unstarted import Unstarted
-from ktui._adapters.groups.model import (
+from ktui.adapters.groups.activity.record import GroupRecord
+from ktui.adapters.groups.activity.unstarted import Unstarted
+from ktui.adapters.groups.model import (
     GroupDescription,
     GroupListing,
     LastActive,
 )
-from ktui._adapters.groups.snapshot import GroupsSnapshot
+from ktui.adapters.groups.snapshot import GroupsSnapshot
 
 DELETED_AFTER_S: Final = 300.0
 """The time for which the history of a group outlives its place in the group list."""

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
-from ktui._adapters.groups.health import FAR_BEHIND_S
-from ktui._adapters.groups.model import (
+from ktui.adapters.groups.health import FAR_BEHIND_S
+from ktui.adapters.groups.model import (
     EMPTY_STATES,
     REBALANCING_STATES,
     GroupDescription,

@@ -7,13 +7,13 @@ from dataclasses import dataclass
 from math import inf
 from typing import Final
 
-from ktui._adapters.groups.health import (
+from ktui.adapters.groups.health import (
     CHURN_STALL_TIMEOUT_S,
     FAR_BEHIND_S,
     MIN_STALL_TIMEOUT_S,
     usual_pause_s,
 )
-from ktui._adapters.groups.model import Member, Stall
+from ktui.adapters.groups.model import Member, Stall
 
 REPEATS: Final = 3
 """The number of returns or commits that makes a pattern. Two can be a deployment or a reset, and its rollback."""

@@ -8,24 +8,24 @@ from itertools import chain, islice
 from math import inf
 from typing import Final
 
-from ktui._adapters.client.types import TopicPartition
-from ktui._adapters.cluster.problems.unclean import UNATTENDED_RETENTION_S
-from ktui._adapters.common.steps import Steps, step_chunks
-from ktui._adapters.groups.activity.ground import Ground
-from ktui._adapters.groups.activity.presence import Presence
-from ktui._adapters.groups.activity.progress import REPEATS, Interruptions, Progress
-from ktui._adapters.groups.activity.skips import is_purged
-from ktui._adapters.groups.activity.unstarted import Unstarted
-from ktui._adapters.groups.activity_summary import NO_ACTIVITY, ActivitySummary, Loss
-from ktui._adapters.groups.consumed import as_consumed, select_consumed
-from ktui._adapters.groups.health import (
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.cluster.problems.unclean import UNATTENDED_RETENTION_S
+from ktui.adapters.common.steps import Steps, step_chunks
+from ktui.adapters.groups.activity.ground import Ground
+from ktui.adapters.groups.activity.presence import Presence
+from ktui.adapters.groups.activity.progress import REPEATS, Interruptions, Progress
+from ktui.adapters.groups.activity.skips import is_purged
+from ktui.adapters.groups.activity.unstarted import Unstarted
+from ktui.adapters.groups.activity_summary import NO_ACTIVITY, ActivitySummary, Loss
+from ktui.adapters.groups.consumed import as_consumed, select_consumed
+from ktui.adapters.groups.health import (
     CHURN_STALL_TIMEOUT_S,
     FAR_BEHIND_S,
     MEMBER_RESTART_S,
     RECENT_S,
     is_overdue,
 )
-from ktui._adapters.groups.model import (
+from ktui.adapters.groups.model import (
     NORMAL_TIME_LAG_S,
     GroupDetail,
     GroupPartition,
@@ -34,7 +34,7 @@ from ktui._adapters.groups.model import (
     Stall,
     append_lag_sample,
 )
-from ktui._adapters.groups.verdict import GroupProgress, as_stalled, is_stuck, judge, overdue_stall_s
+from ktui.adapters.groups.verdict import GroupProgress, as_stalled, is_stuck, judge, overdue_stall_s
 
 MAX_LASTING_PARTITIONS: Final = 10
 """The number of a group's partitions whose history outlives the cache. One is enough to continue a problem."""

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from typing import Final, NamedTuple
 
-from ktui._adapters.cluster.streams_topics import REPARTITION_NAME
+from ktui.adapters.cluster.streams_topics import REPARTITION_NAME
 
 JUMP_FACTOR: Final = 3
 """A commit that advances by more than this many usual commits has not processed the records in between."""

@@ -10,15 +10,15 @@ from itertools import islice
 from math import inf
 from typing import Any
 
-from ktui._adapters.client.types import TopicPartition
-from ktui._adapters.common.steps import Steps, StepTimer
-from ktui._adapters.groups.activity.ground import Ground
-from ktui._adapters.groups.activity.ledger import ActivityLedger
-from ktui._adapters.groups.activity.presence import Presence
-from ktui._adapters.groups.activity.progress import Interruptions, Progress
-from ktui._adapters.groups.activity.record import MAX_LASTING_PARTITIONS, GroupRecord
-from ktui._adapters.groups.activity_summary import Loss
-from ktui._adapters.groups.health import ABANDONED_S
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.common.steps import Steps, StepTimer
+from ktui.adapters.groups.activity.ground import Ground
+from ktui.adapters.groups.activity.ledger import ActivityLedger
+from ktui.adapters.groups.activity.presence import Presence
+from ktui.adapters.groups.activity.progress import Interruptions, Progress
+from ktui.adapters.groups.activity.record import MAX_LASTING_PARTITIONS, GroupRecord
+from ktui.adapters.groups.activity_summary import Loss
+from ktui.adapters.groups.health import ABANDONED_S
 
 
 def encode_ledger(ledger: ActivityLedger, now: float, clock_offset_s: float) -> Steps[dict[str, object]]:

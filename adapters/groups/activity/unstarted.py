@@ -9,13 +9,13 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from math import inf
 
-from ktui._adapters.client.types import TopicPartition
-from ktui._adapters.common.steps import Steps, step_chunks
-from ktui._adapters.groups.activity.progress import Interruptions, Progress
-from ktui._adapters.groups.activity_summary import FirstCommitWait
-from ktui._adapters.groups.health import FAR_BEHIND_S
-from ktui._adapters.groups.model import NORMAL_TIME_LAG_S, GroupDetail, GroupPartition, PartitionOffset
-from ktui._adapters.groups.record_search import POSTPONED, FirstRecord
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.common.steps import Steps, step_chunks
+from ktui.adapters.groups.activity.progress import Interruptions, Progress
+from ktui.adapters.groups.activity_summary import FirstCommitWait
+from ktui.adapters.groups.health import FAR_BEHIND_S
+from ktui.adapters.groups.model import NORMAL_TIME_LAG_S, GroupDetail, GroupPartition, PartitionOffset
+from ktui.adapters.groups.record_search import POSTPONED, FirstRecord
 
 
 @dataclass(slots=True)

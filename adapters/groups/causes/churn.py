@@ -10,7 +10,7 @@ from collections.abc import Mapping, Sequence
 from itertools import pairwise
 from typing import Final
 
-from ktui._adapters.groups.causes.facts import Roster
+from ktui.adapters.groups.causes.facts import Roster
 
 WINDOW_S: Final = 600.0
 """The period in which departures are counted, so that separate deployments do not add up to churn."""

@@ -11,10 +11,10 @@ from math import inf
 from statistics import median
 from typing import Final, NamedTuple
 
-from ktui._adapters.client.types import TopicPartition
-from ktui._adapters.groups.causes.jumps import Jump
-from ktui._adapters.groups.model import CLOCK_SKEW_S, EMPTY_STATES, NEAR_START, Committed, Member
-from ktui._adapters.transactions.verdict import NO_VERDICT, TransactionVerdict
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.groups.causes.jumps import Jump
+from ktui.adapters.groups.model import CLOCK_SKEW_S, EMPTY_STATES, NEAR_START, Committed, Member
+from ktui.adapters.transactions.verdict import NO_VERDICT, TransactionVerdict
 
 RECENT_COMMITS: Final = 20
 """The number of recent commits from which a group's commit pattern is derived."""

@@ -5,10 +5,10 @@ from __future__ import annotations
 from dataclasses import field
 from enum import StrEnum
 
-from ktui._adapters.client.types import TopicPartition
-from ktui._adapters.groups.causes.facts import OpenTransaction
-from ktui._adapters.groups.causes.last_commit import LastCommit
-from ktui._frozen import frozen
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.groups.causes.facts import OpenTransaction
+from ktui.adapters.groups.causes.last_commit import LastCommit
+from ktui.frozen import frozen
 
 
 class LagCause(StrEnum):

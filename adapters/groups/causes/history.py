@@ -8,11 +8,11 @@ from dataclasses import replace
 from operator import attrgetter
 from typing import Final
 
-from ktui._adapters.groups.causes.churn import WINDOW_S
-from ktui._adapters.groups.causes.facts import RECENT_COMMITS, OffsetMove, Roster
-from ktui._adapters.groups.causes.jumps import Jumps
-from ktui._adapters.groups.causes.offsets import LOOKBACK_S
-from ktui._adapters.groups.model import REBALANCING_STATES, GroupDescription, Member
+from ktui.adapters.groups.causes.churn import WINDOW_S
+from ktui.adapters.groups.causes.facts import RECENT_COMMITS, OffsetMove, Roster
+from ktui.adapters.groups.causes.jumps import Jumps
+from ktui.adapters.groups.causes.offsets import LOOKBACK_S
+from ktui.adapters.groups.model import REBALANCING_STATES, GroupDescription, Member
 
 HISTORY_WINDOW_S: Final = LOOKBACK_S[0]
 """The length of the history from which rates are computed. A large group makes thousands of commits in this time."""

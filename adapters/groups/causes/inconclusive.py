@@ -7,10 +7,10 @@ from dataclasses import replace
 from math import inf
 from typing import Final
 
-from ktui._adapters.groups.causes.churn import flapping_members, may_be_flapping
-from ktui._adapters.groups.causes.facts import GroupFacts, PartitionFacts
-from ktui._adapters.groups.causes.rules import REBALANCE_S, may_end_soon
-from ktui._adapters.groups.causes.stalls import (
+from ktui.adapters.groups.causes.churn import flapping_members, may_be_flapping
+from ktui.adapters.groups.causes.facts import GroupFacts, PartitionFacts
+from ktui.adapters.groups.causes.rules import REBALANCE_S, may_end_soon
+from ktui.adapters.groups.causes.stalls import (
     USUAL_PAUSE_S,
     has_paused,
     is_busy_elsewhere,
@@ -18,7 +18,7 @@ from ktui._adapters.groups.causes.stalls import (
     partitions_by_member,
     uses_manual_assignment,
 )
-from ktui._adapters.groups.causes.throughput import (
+from ktui.adapters.groups.causes.throughput import (
     BEHIND_S,
     commit_times,
     has_enough_commits,
@@ -26,8 +26,8 @@ from ktui._adapters.groups.causes.throughput import (
     throughput_if_falling_behind,
     time_lag_s,
 )
-from ktui._adapters.groups.causes.throughput_rules import is_undecided
-from ktui._adapters.groups.model import GroupDetail, LagStatus
+from ktui.adapters.groups.causes.throughput_rules import is_undecided
+from ktui.adapters.groups.model import GroupDetail, LagStatus
 
 MAX_INSPECTION_S: Final = 55.0
 """The longest useful observation. The sessions of dead members have expired by then."""

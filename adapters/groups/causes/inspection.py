@@ -10,33 +10,33 @@ from itertools import groupby
 from operator import itemgetter
 from typing import Final, TypeVar
 
-from ktui._adapters.client.client import KafkaClient, known_values
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.connections.pool import BrokerPool
-from ktui._adapters.client.leaders import LeaderMap
-from ktui._adapters.client.types import TopicPartition
-from ktui._adapters.cluster.model import BrokerState, ClusterSnapshot, ReadFailure
-from ktui._adapters.cluster.partitions import Column, column, partition_at
-from ktui._adapters.cluster.topics import Topic
-from ktui._adapters.common.concurrency import gather_pair
-from ktui._adapters.common.errors import AdapterError, NotSupportedError, RequestError
-from ktui._adapters.common.steps import Steps, StepTimer, run_steps
-from ktui._adapters.groups.causes.facts import BrokerIssue, GroupFacts, OffsetMove, PartitionFacts, Roster
-from ktui._adapters.groups.causes.history import GroupPartitionHistory, MemberHistory, member_identities
-from ktui._adapters.groups.causes.inconclusive import MAX_INSPECTION_S, is_inconclusive
-from ktui._adapters.groups.causes.inspector import PartitionInspector
-from ktui._adapters.groups.causes.offsets import PartitionBounds, fetch_bounds, fetch_past_ends
-from ktui._adapters.groups.history.commits import Commits
-from ktui._adapters.groups.history.log_reader import ReadLimits, read_group_log
-from ktui._adapters.groups.history.model import GroupLog
-from ktui._adapters.groups.history.offsets_topic import OFFSETS, partition_of
-from ktui._adapters.groups.listing import list_confirming_absence
-from ktui._adapters.groups.log_offsets import Parts, group_by_leader_async
-from ktui._adapters.groups.model import GroupDescription, GroupListing, GroupType, Member
-from ktui._adapters.groups.oneshot import GroupReader, group_not_found_error
-from ktui._adapters.groups.reading import GroupReport, read_groups
-from ktui._adapters.groups.requests.group_offsets import CommittedOffsets
-from ktui._adapters.groups.uncommitted import find_uncommitted, may_hold_records
+from ktui.adapters.client.client import KafkaClient, known_values
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.leaders import LeaderMap
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, ReadFailure
+from ktui.adapters.cluster.partitions import Column, column, partition_at
+from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.common.concurrency import gather_pair
+from ktui.adapters.common.errors import AdapterError, NotSupportedError, RequestError
+from ktui.adapters.common.steps import Steps, StepTimer, run_steps
+from ktui.adapters.groups.causes.facts import BrokerIssue, GroupFacts, OffsetMove, PartitionFacts, Roster
+from ktui.adapters.groups.causes.history import GroupPartitionHistory, MemberHistory, member_identities
+from ktui.adapters.groups.causes.inconclusive import MAX_INSPECTION_S, is_inconclusive
+from ktui.adapters.groups.causes.inspector import PartitionInspector
+from ktui.adapters.groups.causes.offsets import PartitionBounds, fetch_bounds, fetch_past_ends
+from ktui.adapters.groups.history.commits import Commits
+from ktui.adapters.groups.history.log_reader import ReadLimits, read_group_log
+from ktui.adapters.groups.history.model import GroupLog
+from ktui.adapters.groups.history.offsets_topic import OFFSETS, partition_of
+from ktui.adapters.groups.listing import list_confirming_absence
+from ktui.adapters.groups.log_offsets import Parts, group_by_leader_async
+from ktui.adapters.groups.model import GroupDescription, GroupListing, GroupType, Member
+from ktui.adapters.groups.oneshot import GroupReader, group_not_found_error
+from ktui.adapters.groups.reading import GroupReport, read_groups
+from ktui.adapters.groups.requests.group_offsets import CommittedOffsets
+from ktui.adapters.groups.uncommitted import find_uncommitted, may_hold_records
 
 T = TypeVar("T")
 

@@ -9,25 +9,25 @@ from dataclasses import replace
 from operator import attrgetter
 from typing import Any, Final, NamedTuple
 
-from ktui._adapters.client.client import KafkaClient
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.connections.link import Link
-from ktui._adapters.client.connections.pool import BrokerPool
-from ktui._adapters.client.protocol.topic_settings import topic_settings
-from ktui._adapters.client.reader import PartitionReader
-from ktui._adapters.client.requests.describe_producers import describe_producers
-from ktui._adapters.client.requests.log_dirs import describe_log_dirs
-from ktui._adapters.client.requests.topic_configs import describe_topic_configs
-from ktui._adapters.client.types import TopicPartition
-from ktui._adapters.cluster.model import BrokerState, ClusterSnapshot
-from ktui._adapters.cluster.partitions import Column, column
-from ktui._adapters.cluster.topics import Topic
-from ktui._adapters.common.errors import AdapterError, RequestError
-from ktui._adapters.common.steps import Steps, StepTimer, run_steps
-from ktui._adapters.groups.causes.facts import OpenTransaction, PartitionFacts
-from ktui._adapters.groups.causes.unread_records import NextRecordResult, read_next, read_next_since
-from ktui._adapters.transactions.diagnosis import PartitionProducer, diagnose
-from ktui._adapters.transactions.verdict import TransactionStatus
+from ktui.adapters.client.client import KafkaClient
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.protocol.topic_settings import topic_settings
+from ktui.adapters.client.reader import PartitionReader
+from ktui.adapters.client.requests.describe_producers import describe_producers
+from ktui.adapters.client.requests.log_dirs import describe_log_dirs
+from ktui.adapters.client.requests.topic_configs import describe_topic_configs
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
+from ktui.adapters.cluster.partitions import Column, column
+from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.common.errors import AdapterError, RequestError
+from ktui.adapters.common.steps import Steps, StepTimer, run_steps
+from ktui.adapters.groups.causes.facts import OpenTransaction, PartitionFacts
+from ktui.adapters.groups.causes.unread_records import NextRecordResult, read_next, read_next_since
+from ktui.adapters.transactions.diagnosis import PartitionProducer, diagnose
+from ktui.adapters.transactions.verdict import TransactionStatus
 
 MAX_INSPECTED_PARTITIONS: Final = 20
 """The maximum number of partitions that are inspected in detail."""

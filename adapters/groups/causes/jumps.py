@@ -8,8 +8,8 @@ from __future__ import annotations
 from collections import deque
 from typing import Final, NamedTuple
 
-from ktui._adapters.groups.activity.skips import JUMP_FACTOR, usual_step
-from ktui._adapters.groups.model import NORMAL_TIME_LAG_S
+from ktui.adapters.groups.activity.skips import JUMP_FACTOR, usual_step
+from ktui.adapters.groups.model import NORMAL_TIME_LAG_S
 
 _MAX_JUMPS: Final = 20
 _RECENT_S: Final = 3600.0

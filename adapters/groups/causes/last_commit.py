@@ -5,9 +5,9 @@ from __future__ import annotations
 from itertools import pairwise
 from typing import NamedTuple
 
-from ktui._adapters.client.types import TopicPartition
-from ktui._adapters.groups.activity.progress import COMMIT_GRACE_S, REPEATS
-from ktui._adapters.groups.causes.facts import GroupFacts, PartitionFacts
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.groups.activity.progress import COMMIT_GRACE_S, REPEATS
+from ktui.adapters.groups.causes.facts import GroupFacts, PartitionFacts
 
 
 class LastCommit(NamedTuple):

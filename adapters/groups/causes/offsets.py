@@ -5,13 +5,13 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Final, NamedTuple
 
-from ktui._adapters.client.connections.link import Link
-from ktui._adapters.client.requests.list_offsets import known_offsets
-from ktui._adapters.client.time_lookup.lookup import TimeLookup
-from ktui._adapters.client.time_lookup.results import NoRecord
-from ktui._adapters.client.types import OffsetAndTimestamp, OffsetSpec, TopicPartition
-from ktui._adapters.groups.causes.facts import OffsetMove
-from ktui._adapters.groups.log_offsets import Parts
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.requests.list_offsets import known_offsets
+from ktui.adapters.client.time_lookup.lookup import TimeLookup
+from ktui.adapters.client.time_lookup.results import NoRecord
+from ktui.adapters.client.types import OffsetAndTimestamp, OffsetSpec, TopicPartition
+from ktui.adapters.groups.causes.facts import OffsetMove
+from ktui.adapters.groups.log_offsets import Parts
 
 LOOKBACK_S: Final = (320, 160, 80, 40, 20, 10, 5)
 """The times at which past end offsets are looked up, in seconds before now."""

@@ -11,11 +11,11 @@ from collections.abc import Callable, Iterator
 from dataclasses import replace
 from typing import Final
 
-from ktui._adapters.client.types import TopicPartition
-from ktui._adapters.groups.activity.skips import is_purged
-from ktui._adapters.groups.causes.churn import flapping_members, may_be_flapping
-from ktui._adapters.groups.causes.facts import GroupFacts, PartitionFacts
-from ktui._adapters.groups.causes.finding import (
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.groups.activity.skips import is_purged
+from ktui.adapters.groups.causes.churn import flapping_members, may_be_flapping
+from ktui.adapters.groups.causes.facts import GroupFacts, PartitionFacts
+from ktui.adapters.groups.causes.finding import (
     BeyondEndEvidence,
     BrokerEvidence,
     Finding,
@@ -28,16 +28,16 @@ from ktui._adapters.groups.causes.finding import (
     RebalanceEvidence,
     StuckRecordEvidence,
 )
-from ktui._adapters.groups.causes.jumps import Jump
-from ktui._adapters.groups.causes.last_commit import LastCommit, last_commit
-from ktui._adapters.groups.causes.stalls import (
+from ktui.adapters.groups.causes.jumps import Jump
+from ktui.adapters.groups.causes.last_commit import LastCommit, last_commit
+from ktui.adapters.groups.causes.stalls import (
     exceeds_stall_timeout,
     is_stalled,
     last_member_left_at,
     stuck_partitions,
     uses_manual_assignment,
 )
-from ktui._adapters.groups.causes.throughput_rules import find_throughput_causes
+from ktui.adapters.groups.causes.throughput_rules import find_throughput_causes
 
 REBALANCE_S: Final = 12.0
 """The duration from which a rebalance is reported. Responsive members finish one sooner."""

@@ -11,12 +11,12 @@ from collections.abc import Iterable, Sequence
 from functools import lru_cache
 from typing import Final
 
-from ktui._adapters.groups.causes.churn import flapping_members
-from ktui._adapters.groups.causes.facts import GroupFacts, PartitionFacts
-from ktui._adapters.groups.causes.last_commit import has_outlasted_members
-from ktui._adapters.groups.causes.throughput import BEHIND_S, time_lag_s
-from ktui._adapters.groups.model import NORMAL_TIME_LAG_S
-from ktui._adapters.groups.off_by_one import MIN_OFF_BY_ONE_PARTITIONS, was_at_end
+from ktui.adapters.groups.causes.churn import flapping_members
+from ktui.adapters.groups.causes.facts import GroupFacts, PartitionFacts
+from ktui.adapters.groups.causes.last_commit import has_outlasted_members
+from ktui.adapters.groups.causes.throughput import BEHIND_S, time_lag_s
+from ktui.adapters.groups.model import NORMAL_TIME_LAG_S
+from ktui.adapters.groups.off_by_one import MIN_OFF_BY_ONE_PARTITIONS, was_at_end
 
 MAX_OBSERVATION_S: Final = 30.0
 """The longest time to wait for a commit, even if the group commits less often."""

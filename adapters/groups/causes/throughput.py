@@ -15,7 +15,7 @@ from itertools import pairwise
 from statistics import median
 from typing import Final, NamedTuple
 
-from ktui._adapters.groups.causes.facts import MIN_COMMITS, PartitionFacts
+from ktui.adapters.groups.causes.facts import MIN_COMMITS, PartitionFacts
 
 WINDOW_S: Final = 300.0
 MIN_WINDOW_S: Final = 6.0

@@ -12,16 +12,16 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from functools import lru_cache
 from typing import Final, NamedTuple
 
-from ktui._adapters.groups.causes.churn import flapping_members
-from ktui._adapters.groups.causes.facts import GroupFacts, PartitionFacts
-from ktui._adapters.groups.causes.finding import Finding, LagCause, ThroughputEvidence
-from ktui._adapters.groups.causes.stalls import (
+from ktui.adapters.groups.causes.churn import flapping_members
+from ktui.adapters.groups.causes.facts import GroupFacts, PartitionFacts
+from ktui.adapters.groups.causes.finding import Finding, LagCause, ThroughputEvidence
+from ktui.adapters.groups.causes.stalls import (
     exceeds_stall_timeout,
     partitions_by_member,
     stuck_partitions,
     uses_manual_assignment,
 )
-from ktui._adapters.groups.causes.throughput import (
+from ktui.adapters.groups.causes.throughput import (
     BEHIND_S,
     MemberThroughput,
     throughput_if_falling_behind,

@@ -5,15 +5,15 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Final, NamedTuple
 
-from ktui._adapters.client.reader import OffsetOutOfRangeError, PartitionReader
-from ktui._adapters.client.time_lookup.lookup import TimeLookup
-from ktui._adapters.client.time_lookup.results import NoRecord
-from ktui._adapters.client.types import OffsetSpec
-from ktui._adapters.common.errors import AdapterError
-from ktui._adapters.groups.causes.facts import HotKey, UnreadRecord
-from ktui._adapters.records.key_stats.counter import KeyCounter
-from ktui._adapters.records.reading.record_stream import END_OF_LOG, RecordStream
-from ktui._adapters.records.record import Record
+from ktui.adapters.client.reader import OffsetOutOfRangeError, PartitionReader
+from ktui.adapters.client.time_lookup.lookup import TimeLookup
+from ktui.adapters.client.time_lookup.results import NoRecord
+from ktui.adapters.client.types import OffsetSpec
+from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.groups.causes.facts import HotKey, UnreadRecord
+from ktui.adapters.records.key_stats.counter import KeyCounter
+from ktui.adapters.records.reading.record_stream import END_OF_LOG, RecordStream
+from ktui.adapters.records.record import Record
 
 _FETCH_BYTES: Final = 1 << 15
 _MAX_FETCHES: Final = 5

@@ -12,11 +12,11 @@ from itertools import pairwise
 from math import inf
 from typing import Final, NamedTuple
 
-from ktui._adapters.client.connections.pool import BrokerPool
-from ktui._adapters.client.types import TopicPartition
-from ktui._adapters.cluster.model import ClusterSnapshot
-from ktui._adapters.groups.consumed import consumed_partitions
-from ktui._adapters.groups.health import (
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.groups.consumed import consumed_partitions
+from ktui.adapters.groups.health import (
     FAR_BEHIND_S,
     INACTIVE_S,
     appears_healthy,
@@ -24,10 +24,10 @@ from ktui._adapters.groups.health import (
     needs_commit_interval,
     stopped_before_monitoring,
 )
-from ktui._adapters.groups.history.commits import Commit, Commits
-from ktui._adapters.groups.history.model import GroupLog
-from ktui._adapters.groups.model import GroupDetail, LastActive, Stall
-from ktui._adapters.groups.verdict import overdue_stall_s
+from ktui.adapters.groups.history.commits import Commit, Commits
+from ktui.adapters.groups.history.model import GroupLog
+from ktui.adapters.groups.model import GroupDetail, LastActive, Stall
+from ktui.adapters.groups.verdict import overdue_stall_s
 
 READ_INTERVAL_S: Final = 1.0
 """The interval between commit log reads. It limits the load when all groups stall at once."""
@@ -100,8 +100,8 @@ class CommitPatternReader:
 
     async def __call__(self, group: str) -> GroupCommitPatterns:
         # Imported lazily: the record readers are slow to load and are only needed for lagging groups.
-        from ktui._adapters.groups.history.lag import behind_since
-        from ktui._adapters.groups.history.log_reader import ReadLimits, read_group_log
+        from ktui.adapters.groups.history.lag import behind_since
+        from ktui.adapters.groups.history.log_reader import ReadLimits, read_group_log
 
         past = await read_group_log(self._pool, group, limits=ReadLimits(_MAX_BYTES, _TIMEOUT_S))
         if past.whole_from is None and past.reason is not None and not past.is_denied:

@@ -9,9 +9,9 @@ from collections.abc import Iterator, Sequence
 from itertools import accumulate
 from typing import Final, NamedTuple, overload
 
-from ktui._adapters.client.types import TopicPartition
-from ktui._adapters.cluster.topic_names import OFFSETS_TOPIC
-from ktui._adapters.records.decoding.internal_records import read_key, read_value
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.cluster.topic_names import OFFSETS_TOPIC
+from ktui.adapters.records.decoding.internal_records import read_key, read_value
 
 _DELETED: Final = -1
 _PLAIN: Final = struct.Struct(">hqh")

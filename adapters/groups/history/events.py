@@ -6,9 +6,9 @@ from collections.abc import Iterator, Sequence
 from enum import StrEnum
 from typing import NamedTuple
 
-from ktui._adapters.groups.history.lag import GroupHistory
-from ktui._adapters.groups.history.model import Generation
-from ktui._adapters.groups.model import GroupType, Member
+from ktui.adapters.groups.history.lag import GroupHistory
+from ktui.adapters.groups.history.model import Generation
+from ktui.adapters.groups.model import GroupType, Member
 
 
 class GroupEventKind(StrEnum):

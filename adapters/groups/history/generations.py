@@ -6,12 +6,12 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
 from typing import Any, Final, NamedTuple
 
-from ktui._adapters.cluster.topic_names import OFFSETS_TOPIC
-from ktui._adapters.common.steps import Steps, StepTimer
-from ktui._adapters.groups.history.model import Generation
-from ktui._adapters.groups.model import GroupType, Member
-from ktui._adapters.groups.requests.describe_groups import read_assignment
-from ktui._adapters.records.decoding.internal_records import read_key, read_value
+from ktui.adapters.cluster.topic_names import OFFSETS_TOPIC
+from ktui.adapters.common.steps import Steps, StepTimer
+from ktui.adapters.groups.history.model import Generation
+from ktui.adapters.groups.model import GroupType, Member
+from ktui.adapters.groups.requests.describe_groups import read_assignment
+from ktui.adapters.records.decoding.internal_records import read_key, read_value
 
 _CLASSIC: Final = 2
 _CONSUMER: Final = "consumer"

@@ -11,21 +11,21 @@ from itertools import pairwise
 from statistics import median
 from typing import Final, NamedTuple
 
-from ktui._adapters.client.client import KafkaClient
-from ktui._adapters.client.connections.gate.activity import current_activity
-from ktui._adapters.client.connections.pool import BrokerPool
-from ktui._adapters.client.types import TopicPartition
-from ktui._adapters.cluster.topics import TopicMap
-from ktui._adapters.common.errors import AdapterError
-from ktui._adapters.common.formats import counted
-from ktui._adapters.groups.history.commits import Commits
-from ktui._adapters.groups.history.log_reader import read_group_log
-from ktui._adapters.groups.history.model import GroupLog
-from ktui._adapters.groups.history.past_ends import PastEnds
-from ktui._adapters.groups.log_offsets import group_by_leader
-from ktui._adapters.groups.model import CLOCK_SKEW_S, NORMAL_TIME_LAG_S, PartitionOffset
-from ktui._adapters.groups.unread import read_first_records
-from ktui._frozen import frozen
+from ktui.adapters.client.client import KafkaClient
+from ktui.adapters.client.connections.gate.activity import current_activity
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.cluster.topics import TopicMap
+from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.common.formats import counted
+from ktui.adapters.groups.history.commits import Commits
+from ktui.adapters.groups.history.log_reader import read_group_log
+from ktui.adapters.groups.history.model import GroupLog
+from ktui.adapters.groups.history.past_ends import PastEnds
+from ktui.adapters.groups.log_offsets import group_by_leader
+from ktui.adapters.groups.model import CLOCK_SKEW_S, NORMAL_TIME_LAG_S, PartitionOffset
+from ktui.adapters.groups.unread import read_first_records
+from ktui.frozen import frozen
 
 MAX_POINTS: Final = 60
 _MIN_POINTS: Final = 3

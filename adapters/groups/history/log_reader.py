@@ -7,22 +7,22 @@ from collections.abc import Mapping, Sequence
 from math import inf
 from typing import Final, NamedTuple
 
-from ktui._adapters.client.batches.record_batch import RecordBatch
-from ktui._adapters.client.client import KafkaClient
-from ktui._adapters.client.connections.gate.activity import working_time
-from ktui._adapters.client.connections.pool import BrokerPool
-from ktui._adapters.client.connections.timeouts import working_timeout_at
-from ktui._adapters.client.leaders import unknown_topic
-from ktui._adapters.client.protocol.error_codes import ThrottledError
-from ktui._adapters.client.reader import PartitionReader
-from ktui._adapters.cluster.topic_names import OFFSETS_TOPIC
-from ktui._adapters.common.errors import AdapterError, AuthorizationError
-from ktui._adapters.common.formats import format_limit
-from ktui._adapters.common.steps import run_steps
-from ktui._adapters.groups.history.generations import build_generations
-from ktui._adapters.groups.history.log_scan import LogScan
-from ktui._adapters.groups.history.model import GroupLog
-from ktui._adapters.groups.history.offsets_topic import partition_of
+from ktui.adapters.client.batches.record_batch import RecordBatch
+from ktui.adapters.client.client import KafkaClient
+from ktui.adapters.client.connections.gate.activity import working_time
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.connections.timeouts import working_timeout_at
+from ktui.adapters.client.leaders import unknown_topic
+from ktui.adapters.client.protocol.error_codes import ThrottledError
+from ktui.adapters.client.reader import PartitionReader
+from ktui.adapters.cluster.topic_names import OFFSETS_TOPIC
+from ktui.adapters.common.errors import AdapterError, AuthorizationError
+from ktui.adapters.common.formats import format_limit
+from ktui.adapters.common.steps import run_steps
+from ktui.adapters.groups.history.generations import build_generations
+from ktui.adapters.groups.history.log_scan import LogScan
+from ktui.adapters.groups.history.model import GroupLog
+from ktui.adapters.groups.history.offsets_topic import partition_of
 
 _FETCH_BYTES: Final = 1 << 20
 """The maximum number of bytes per fetch."""

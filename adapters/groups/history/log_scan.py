@@ -10,12 +10,12 @@ from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from typing import Final
 
-from ktui._adapters.client.batches.compiled_reader import RawRecord, decompress_records, iter_record_chunks
-from ktui._adapters.client.batches.record_batch import LEGACY, RecordBatch
-from ktui._adapters.client.types import TopicPartition
-from ktui._adapters.common.steps import Steps, StepTimer
-from ktui._adapters.groups.history.commits import CommitColumns, Commits, decode_commit_key, read_commit
-from ktui._adapters.groups.history.generations import GroupMetadataRecord
+from ktui.adapters.client.batches.compiled_reader import RawRecord, decompress_records, iter_record_chunks
+from ktui.adapters.client.batches.record_batch import LEGACY, RecordBatch
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.common.steps import Steps, StepTimer
+from ktui.adapters.groups.history.commits import CommitColumns, Commits, decode_commit_key, read_commit
+from ktui.adapters.groups.history.generations import GroupMetadataRecord
 
 _COMMIT: Final = 1
 """The control record type that marks a committed transaction."""

@@ -6,10 +6,10 @@ from collections.abc import Mapping
 from dataclasses import field
 from typing import NamedTuple
 
-from ktui._adapters.client.types import TopicPartition
-from ktui._adapters.groups.history.commits import Commits
-from ktui._adapters.groups.model import GroupType, Member
-from ktui._frozen import frozen
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.groups.history.commits import Commits
+from ktui.adapters.groups.model import GroupType, Member
+from ktui.frozen import frozen
 
 
 class Generation(NamedTuple):

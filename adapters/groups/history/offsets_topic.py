@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Final
 
-from ktui._adapters.cluster.coordinator_partition import coordinator_partition
+from ktui.adapters.cluster.coordinator_partition import coordinator_partition
 
 OFFSETS: Final = "__consumer_offsets"
 

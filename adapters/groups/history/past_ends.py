@@ -5,16 +5,16 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from typing import Final, TypeVar
 
-from ktui._adapters.client.client import KafkaClient, known_values
-from ktui._adapters.client.connections.pool import BrokerPool
-from ktui._adapters.client.leaders import LeaderMap
-from ktui._adapters.client.time_lookup.lookup import TimeLookup
-from ktui._adapters.client.time_lookup.results import InconclusiveLookupError, KnownResult, NoRecord
-from ktui._adapters.client.types import TopicPartition
-from ktui._adapters.cluster.partitions import NO_LEADER
-from ktui._adapters.cluster.topics import TopicMap
-from ktui._adapters.common.errors import AdapterError, RequestError
-from ktui._adapters.rates.past.time_index import TimeIndex
+from ktui.adapters.client.client import KafkaClient, known_values
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.leaders import LeaderMap
+from ktui.adapters.client.time_lookup.lookup import TimeLookup
+from ktui.adapters.client.time_lookup.results import InconclusiveLookupError, KnownResult, NoRecord
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.cluster.partitions import NO_LEADER
+from ktui.adapters.cluster.topics import TopicMap
+from ktui.adapters.common.errors import AdapterError, RequestError
+from ktui.adapters.rates.past.time_index import TimeIndex
 
 T = TypeVar("T")
 _RESPONSE_TIMEOUT_S: Final = 5.0

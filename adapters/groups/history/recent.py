@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Collection
 from typing import Final
 
-from ktui._adapters.client.client import KafkaClient
-from ktui._adapters.groups.history.model import GroupLog
+from ktui.adapters.client.client import KafkaClient
+from ktui.adapters.groups.history.model import GroupLog
 
 _RECENT_MS: Final = 15 * 60_000
 """Flink commits only at checkpoints, which can be minutes apart."""
@@ -17,7 +17,7 @@ _READ_S: Final = 4.0
 async def read_recent_log(client: KafkaClient, group: str) -> GroupLog:
     """Read the last minutes of a group's commit log. Failures are part of the result."""
     # Imported lazily, because the record decoders are slow to load and most commands do not need them.
-    from ktui._adapters.groups.history.log_reader import ReadLimits, read_log_with
+    from ktui.adapters.groups.history.log_reader import ReadLimits, read_log_with
 
     return await read_log_with(client, group, {}, ReadLimits(_MAX_BYTES, _READ_S), window_ms=_RECENT_MS)
 

@@ -6,10 +6,10 @@ from collections.abc import Mapping, Sequence
 from typing import Any, Final
 from urllib.parse import urlsplit
 
-from ktui._adapters.client.connections.codec import ApiKey, exchange
-from ktui._adapters.client.connections.link import Link
-from ktui._adapters.client.protocol.primitive_types import WireReader, decoding
-from ktui._adapters.common.errors import ProtocolError
+from ktui.adapters.client.connections.codec import ApiKey, exchange
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.protocol.primitive_types import WireReader, decoding
+from ktui.adapters.common.errors import ProtocolError
 
 PROTOCOL: Final = "connect"
 _STABLE_STATES: Final = frozenset({"Stable", "Empty"})

@@ -11,19 +11,19 @@ from dataclasses import replace
 from functools import partial
 from typing import Any, Final
 
-from ktui._adapters.client.connections.codec import ApiKey, exchange
-from ktui._adapters.client.connections.gate.denials import skipping_denied
-from ktui._adapters.client.connections.link import Link
-from ktui._adapters.client.protocol.authorized_operations import (
+from ktui.adapters.client.connections.codec import ApiKey, exchange
+from ktui.adapters.client.connections.gate.denials import skipping_denied
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.protocol.authorized_operations import (
     OPERATIONS_OMITTED,
     AclOperation,
     decode_authorized_operations,
 )
-from ktui._adapters.client.protocol.error_codes import ErrorCode, error_for_code
-from ktui._adapters.client.protocol.primitive_types import WireReader, decoding
-from ktui._adapters.common.errors import ProtocolError, RequestError
-from ktui._adapters.groups.model import GroupDescription, GroupType, Member
-from ktui._adapters.groups.topology import Topology
+from ktui.adapters.client.protocol.error_codes import ErrorCode, error_for_code
+from ktui.adapters.client.protocol.primitive_types import WireReader, decoding
+from ktui.adapters.common.errors import ProtocolError, RequestError
+from ktui.adapters.groups.model import GroupDescription, GroupType, Member
+from ktui.adapters.groups.topology import Topology
 
 GroupDescriptions = dict[str, GroupDescription | RequestError]
 

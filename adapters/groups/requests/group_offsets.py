@@ -14,16 +14,16 @@ from collections.abc import Collection, Mapping, Sequence
 from functools import partial
 from typing import Any, Final
 
-from ktui._adapters.client.connections.codec import ApiKey, exchange, get_codec, negotiate_version, supports
-from ktui._adapters.client.connections.gate.denials import Denials, skipping_denied
-from ktui._adapters.client.connections.link import Link
-from ktui._adapters.client.protocol.error_codes import ErrorCode, error_for_code
-from ktui._adapters.client.protocol.primitive_types import WireReader, decoding
-from ktui._adapters.client.types import TopicPartition
-from ktui._adapters.common.concurrency import gather_all
-from ktui._adapters.common.errors import RequestError
-from ktui._adapters.common.steps import Steps, StepTimer, run_steps
-from ktui._adapters.groups.model import Committed, GroupType
+from ktui.adapters.client.connections.codec import ApiKey, exchange, get_codec, negotiate_version, supports
+from ktui.adapters.client.connections.gate.denials import Denials, skipping_denied
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.protocol.error_codes import ErrorCode, error_for_code
+from ktui.adapters.client.protocol.primitive_types import WireReader, decoding
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.common.concurrency import gather_all
+from ktui.adapters.common.errors import RequestError
+from ktui.adapters.common.steps import Steps, StepTimer, run_steps
+from ktui.adapters.groups.model import Committed, GroupType
 
 CommittedOffsets = dict[TopicPartition, Committed]
 """A group's committed offsets by partition. Partitions without a commit are absent."""

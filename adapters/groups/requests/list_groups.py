@@ -10,12 +10,12 @@ import asyncio
 from collections.abc import Awaitable, Callable
 from typing import Final, NamedTuple, TypeVar
 
-from ktui._adapters.client.connections.codec import ApiKey, get_codec, negotiate_version
-from ktui._adapters.client.connections.link import Link
-from ktui._adapters.client.protocol.error_codes import raise_for_code
-from ktui._adapters.client.protocol.primitive_types import WireReader, decoding
-from ktui._adapters.common.steps import Steps, StepTimer, run_steps
-from ktui._adapters.groups.model import GroupListing, GroupType
+from ktui.adapters.client.connections.codec import ApiKey, get_codec, negotiate_version
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.protocol.error_codes import raise_for_code
+from ktui.adapters.client.protocol.primitive_types import WireReader, decoding
+from ktui.adapters.common.steps import Steps, StepTimer, run_steps
+from ktui.adapters.groups.model import GroupListing, GroupType
 
 T = TypeVar("T")
 

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from ktui._adapters.client.connections.link import Link
-from ktui._adapters.common.errors import RequestError
-from ktui._adapters.groups.model import GroupType
-from ktui._adapters.groups.requests.describe_groups import describe_groups
-from ktui._adapters.groups.topology import Topology
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.common.errors import RequestError
+from ktui.adapters.groups.model import GroupType
+from ktui.adapters.groups.requests.describe_groups import describe_groups
+from ktui.adapters.groups.topology import Topology
 
 
 async def describe_topologies(link: Link, names: Sequence[str]) -> dict[str, Topology | RequestError]:

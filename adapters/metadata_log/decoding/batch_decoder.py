@@ -11,21 +11,21 @@ import struct
 from collections.abc import Iterable
 from typing import Final
 
-from ktui._adapters.client.protocol.primitive_types import WireReader, uvarint
-from ktui._adapters.common.steps import Steps, StepTimer
-from ktui._adapters.metadata_log.decoding.batches import LogBatch
-from ktui._adapters.metadata_log.decoding.bodies import BODY_READERS
-from ktui._adapters.metadata_log.decoding.change_runs import ChangeRunDecoder
-from ktui._adapters.metadata_log.decoding.partition_records import (
+from ktui.adapters.client.protocol.primitive_types import WireReader, uvarint
+from ktui.adapters.common.steps import Steps, StepTimer
+from ktui.adapters.metadata_log.decoding.batches import LogBatch
+from ktui.adapters.metadata_log.decoding.bodies import BODY_READERS
+from ktui.adapters.metadata_log.decoding.change_runs import ChangeRunDecoder
+from ktui.adapters.metadata_log.decoding.partition_records import (
     MAX_CHANGE_VERSION,
     MAX_PARTITION_VERSION,
     read_partition,
     read_partition_change,
     read_topic,
 )
-from ktui._adapters.metadata_log.decoding.partition_runs import PartitionRunDecoder
-from ktui._adapters.metadata_log.decoding.record_shapes import RecordParts, TopicRecordDecoder
-from ktui._adapters.metadata_log.decoding.records import (
+from ktui.adapters.metadata_log.decoding.partition_runs import PartitionRunDecoder
+from ktui.adapters.metadata_log.decoding.record_shapes import RecordParts, TopicRecordDecoder
+from ktui.adapters.metadata_log.decoding.records import (
     LeaderElected,
     MetadataChange,
     RecordType,

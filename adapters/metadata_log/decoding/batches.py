@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Final
 
-from ktui._frozen import frozen
+from ktui.frozen import frozen
 
 MAX_BATCH_BYTES: Final = 64 << 20
 """The largest accepted batch. Kafka's controllers write none above 8 MiB."""

@@ -9,10 +9,10 @@ import struct
 from collections.abc import Callable, Mapping
 from typing import Final
 
-from ktui._adapters.client.protocol.primitive_types import WireReader, uvarint
-from ktui._adapters.cluster.events import SENSITIVE
-from ktui._adapters.cluster.redaction import redact_value
-from ktui._adapters.metadata_log.decoding.records import (
+from ktui.adapters.client.protocol.primitive_types import WireReader, uvarint
+from ktui.adapters.cluster.events import SENSITIVE
+from ktui.adapters.cluster.redaction import redact_value
+from ktui.adapters.metadata_log.decoding.records import (
     AclAdded,
     AclRemoved,
     BrokerRegistered,

@@ -14,9 +14,9 @@ from functools import lru_cache
 from itertools import groupby
 from typing import Final, NamedTuple
 
-from ktui._adapters.metadata_log.decoding.partition_records import read_change_fields
-from ktui._adapters.metadata_log.decoding.record_shapes import RecordParts
-from ktui._adapters.metadata_log.decoding.records import ISR_UNCHANGED, LEADER_UNCHANGED, PartitionChangeRun
+from ktui.adapters.metadata_log.decoding.partition_records import read_change_fields
+from ktui.adapters.metadata_log.decoding.record_shapes import RecordParts
+from ktui.adapters.metadata_log.decoding.records import ISR_UNCHANGED, LEADER_UNCHANGED, PartitionChangeRun
 
 _HEAD: Final = 20
 """The size of the partition index and the topic ID."""

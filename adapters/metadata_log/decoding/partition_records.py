@@ -5,9 +5,9 @@ from __future__ import annotations
 import struct
 from typing import Final, TypeAlias
 
-from ktui._adapters.client.protocol.primitive_types import skip_tagged_fields, uvarint
-from ktui._adapters.cluster.replica_sets import intern_replicas
-from ktui._adapters.metadata_log.decoding.records import (
+from ktui.adapters.client.protocol.primitive_types import skip_tagged_fields, uvarint
+from ktui.adapters.cluster.replica_sets import intern_replicas
+from ktui.adapters.metadata_log.decoding.records import (
     LEADER_UNCHANGED,
     PartitionChanged,
     PartitionSet,

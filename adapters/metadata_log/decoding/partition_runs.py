@@ -12,15 +12,15 @@ from itertools import accumulate
 from operator import add, itemgetter
 from typing import Final, TypeAlias
 
-from ktui._adapters.client.requests.metadata.tables import ascending
-from ktui._adapters.metadata_log.decoding.partition_records import MAX_TOPIC_PARTITIONS
-from ktui._adapters.metadata_log.decoding.record_shapes import (
+from ktui.adapters.client.requests.metadata.tables import ascending
+from ktui.adapters.metadata_log.decoding.partition_records import MAX_TOPIC_PARTITIONS
+from ktui.adapters.metadata_log.decoding.record_shapes import (
     RecordParts,
     RecordShape,
     RowLayout,
     partition_record_shape,
 )
-from ktui._adapters.metadata_log.decoding.records import PartitionRun
+from ktui.adapters.metadata_log.decoding.records import PartitionRun
 
 _INT: Final = 4
 _UUID: Final = 16

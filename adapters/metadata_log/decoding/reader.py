@@ -8,11 +8,11 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Final
 
-from ktui._adapters.client.batches.record_batch import HEADER_BYTES, RecordBatch
-from ktui._adapters.client.batches.verified import DamagedRange, DamageKind, read_batches
-from ktui._adapters.client.protocol.compression import decompress
-from ktui._adapters.common.errors import AdapterError
-from ktui._adapters.metadata_log.decoding.batches import MAX_BATCH_BYTES, CorruptLogBatchError, LogBatch
+from ktui.adapters.client.batches.record_batch import HEADER_BYTES, RecordBatch
+from ktui.adapters.client.batches.verified import DamagedRange, DamageKind, read_batches
+from ktui.adapters.client.protocol.compression import decompress
+from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.metadata_log.decoding.batches import MAX_BATCH_BYTES, CorruptLogBatchError, LogBatch
 
 WINDOW_BYTES: Final = 32 << 10
 """The amount that is verified at a time, because the segment of an idle week has a million batches."""

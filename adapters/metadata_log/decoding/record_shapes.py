@@ -10,10 +10,10 @@ from itertools import pairwise
 from operator import itemgetter
 from typing import Final, NamedTuple, TypeAlias
 
-from ktui._adapters.client.requests.metadata.tables import big_endian_column
-from ktui._adapters.cluster.replica_sets import UNREPORTED_REPLICA_SET, intern_replica_column
-from ktui._adapters.metadata_log.decoding.partition_records import replica_set_number
-from ktui._adapters.metadata_log.decoding.records import RecordType, TopicCreated
+from ktui.adapters.client.requests.metadata.tables import big_endian_column
+from ktui.adapters.cluster.replica_sets import UNREPORTED_REPLICA_SET, intern_replica_column
+from ktui.adapters.metadata_log.decoding.partition_records import replica_set_number
+from ktui.adapters.metadata_log.decoding.records import RecordType, TopicCreated
 
 _INT: Final = 4
 _UUID: Final = 16

@@ -11,8 +11,8 @@ from collections.abc import Sequence
 from enum import IntEnum
 from typing import Final, NamedTuple
 
-from ktui._adapters.cluster.replica_sets import EMPTY_REPLICA_SET
-from ktui._frozen import frozen
+from ktui.adapters.cluster.replica_sets import EMPTY_REPLICA_SET
+from ktui.frozen import frozen
 
 
 class RecordType(IntEnum):
@@ -144,7 +144,7 @@ class PartitionRun(NamedTuple):
     first: int
     """The index of the first partition. The others follow without gaps."""
     table: bytes
-    """The partitions in the format of `ktui._adapters.cluster.partitions`, without offline replicas."""
+    """The partitions in the format of `ktui.adapters.cluster.partitions`, without offline replicas."""
 
 
 LEADER_UNCHANGED: Final = -2

@@ -5,14 +5,14 @@ from __future__ import annotations
 from collections import defaultdict
 from typing import Final
 
-from ktui._adapters.client.types import TopicPartition
-from ktui._adapters.cluster.model import BrokerState, ClusterSnapshot
-from ktui._adapters.cluster.partitions import Column, column
-from ktui._adapters.cluster.topic_names import KAFKA_TOPICS
-from ktui._adapters.rates.keys import CLUSTER, RateKey
-from ktui._adapters.rates.past.history import TrafficQuery
-from ktui._adapters.rates.past.model import APPLICATIONS
-from ktui._adapters.rates.past.topic_backfill import backfill_boundaries
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
+from ktui.adapters.cluster.partitions import Column, column
+from ktui.adapters.cluster.topic_names import KAFKA_TOPICS
+from ktui.adapters.rates.keys import CLUSTER, RateKey
+from ktui.adapters.rates.past.history import TrafficQuery
+from ktui.adapters.rates.past.model import APPLICATIONS
+from ktui.adapters.rates.past.topic_backfill import backfill_boundaries
 
 _MAX_PARTITION_SERIES: Final = 500
 """With more partitions, their own series would cost much memory for sparklines that last a few minutes."""

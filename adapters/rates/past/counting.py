@@ -9,9 +9,9 @@ from itertools import pairwise
 from operator import add, or_
 from typing import Final, NamedTuple
 
-from ktui._adapters.rates.past.model import Doubt, TrafficSeries, TrafficStep
-from ktui._adapters.rates.past.time_index import TimeIndex
-from ktui._adapters.rates.past.tolerance import tolerance_ms
+from ktui.adapters.rates.past.model import Doubt, TrafficSeries, TrafficStep
+from ktui.adapters.rates.past.time_index import TimeIndex
+from ktui.adapters.rates.past.tolerance import tolerance_ms
 
 _ZERO_IS_KNOWN: Final = Doubt.UNKNOWN_CONFIG | Doubt.COARSE
 _INTERPOLATED: Final = 1 << len(Doubt)

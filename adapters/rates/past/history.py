@@ -10,25 +10,25 @@ from contextlib import suppress
 from dataclasses import field
 from typing import Final
 
-from ktui._adapters.client.client import KafkaClient
-from ktui._adapters.client.connections.pool import BrokerPool
-from ktui._adapters.client.leaders import LeaderMap
-from ktui._adapters.client.protocol.topic_settings import TIERING_NAMES
-from ktui._adapters.client.reader import Fetcher, PartitionReader
-from ktui._adapters.client.requests.topic_settings import settings_from_configs
-from ktui._adapters.client.types import TopicDescription, TopicPartition
-from ktui._adapters.cluster.partitions import NO_LEADER
-from ktui._adapters.cluster.topics import Topic
-from ktui._adapters.common.errors import AdapterError
-from ktui._adapters.common.steps import Steps, coalesce_steps, run_steps
-from ktui._adapters.rates.keys import RateKey
-from ktui._adapters.rates.past.counting import PartitionSearch, StepCounts, build_series, count_partition
-from ktui._adapters.rates.past.leader_search import LeaderSearch
-from ktui._adapters.rates.past.model import Doubt, PastTraffic
-from ktui._adapters.rates.past.pacing import PacedBroker
-from ktui._adapters.rates.past.time_index import TimeIndex
-from ktui._adapters.rates.smoothing import WINDOW_S
-from ktui._frozen import frozen
+from ktui.adapters.client.client import KafkaClient
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.leaders import LeaderMap
+from ktui.adapters.client.protocol.topic_settings import TIERING_NAMES
+from ktui.adapters.client.reader import Fetcher, PartitionReader
+from ktui.adapters.client.requests.topic_settings import settings_from_configs
+from ktui.adapters.client.types import TopicDescription, TopicPartition
+from ktui.adapters.cluster.partitions import NO_LEADER
+from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.common.steps import Steps, coalesce_steps, run_steps
+from ktui.adapters.rates.keys import RateKey
+from ktui.adapters.rates.past.counting import PartitionSearch, StepCounts, build_series, count_partition
+from ktui.adapters.rates.past.leader_search import LeaderSearch
+from ktui.adapters.rates.past.model import Doubt, PastTraffic
+from ktui.adapters.rates.past.pacing import PacedBroker
+from ktui.adapters.rates.past.time_index import TimeIndex
+from ktui.adapters.rates.smoothing import WINDOW_S
+from ktui.frozen import frozen
 
 AUTOMATIC_LOOKUPS: Final = 5_000
 """The most lookups that all automatic queries of a console make together."""
@@ -194,7 +194,7 @@ class TrafficHistory:
 
     async def _check_ordering(self, query: TrafficQuery, searches: Searches, local: Collection[str]) -> None:
         """Sample the timestamps of the local topics, as far as permissions and a time limit allow."""
-        from ktui._adapters.rates.past.ordering import check_ordering
+        from ktui.adapters.rates.past.ordering import check_ordering
 
         with suppress(TimeoutError):
             async with asyncio.timeout(_ORDERING_CHECK_S):

@@ -11,16 +11,16 @@ from itertools import pairwise
 from random import Random
 from typing import Final
 
-from ktui._adapters.client.reader import Fetcher
-from ktui._adapters.client.time_lookup.lookup import TimeLookup
-from ktui._adapters.client.time_lookup.results import InconclusiveLookupError, NoRecord, TimeResult
-from ktui._adapters.client.types import OffsetSearch, OffsetSpec, Timestamps, TopicPartition
-from ktui._adapters.common.errors import AdapterError, NoResponseError, NotSupportedError
-from ktui._adapters.rates.past.counting import PartitionSearch
-from ktui._adapters.rates.past.model import Doubt
-from ktui._adapters.rates.past.pacing import PacedBroker
-from ktui._adapters.rates.past.time_index import TimeIndex
-from ktui._adapters.rates.past.tolerance import tolerance_ms
+from ktui.adapters.client.reader import Fetcher
+from ktui.adapters.client.time_lookup.lookup import TimeLookup
+from ktui.adapters.client.time_lookup.results import InconclusiveLookupError, NoRecord, TimeResult
+from ktui.adapters.client.types import OffsetSearch, OffsetSpec, Timestamps, TopicPartition
+from ktui.adapters.common.errors import AdapterError, NoResponseError, NotSupportedError
+from ktui.adapters.rates.past.counting import PartitionSearch
+from ktui.adapters.rates.past.model import Doubt
+from ktui.adapters.rates.past.pacing import PacedBroker
+from ktui.adapters.rates.past.time_index import TimeIndex
+from ktui.adapters.rates.past.tolerance import tolerance_ms
 
 COARSE_LOOKUPS: Final = 10
 """The lookups that give an active partition steps of two minutes, which are the longest that are drawn."""

@@ -8,10 +8,10 @@ from dataclasses import field
 from enum import IntFlag, auto
 from typing import Final, NamedTuple
 
-from ktui._adapters.rates.keys import RateKey
-from ktui._adapters.rates.periods import Period
-from ktui._frozen import frozen
-from ktui._past_rate import PastEstimate, PastRate
+from ktui.adapters.rates.keys import RateKey
+from ktui.adapters.rates.periods import Period
+from ktui.frozen import frozen
+from ktui.past_rate import PastEstimate, PastRate
 
 BACKFILL_MS: Final = 900_000
 """The period that a console fills in by itself, which is as much as the Overview chart shows."""

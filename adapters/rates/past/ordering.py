@@ -11,13 +11,13 @@ from heapq import nlargest
 from itertools import pairwise
 from typing import Final
 
-from ktui._adapters.client.reader import PartitionReader
-from ktui._adapters.common.steps import Steps, coalesce_steps, run_steps
-from ktui._adapters.rates.past.counting import PartitionSearch
-from ktui._adapters.rates.past.model import Doubt
-from ktui._adapters.rates.past.time_index import TimeIndex
-from ktui._adapters.rates.past.tolerance import tolerance_ms
-from ktui._adapters.records.reading.record_stream import RecordStream
+from ktui.adapters.client.reader import PartitionReader
+from ktui.adapters.common.steps import Steps, coalesce_steps, run_steps
+from ktui.adapters.rates.past.counting import PartitionSearch
+from ktui.adapters.rates.past.model import Doubt
+from ktui.adapters.rates.past.time_index import TimeIndex
+from ktui.adapters.rates.past.tolerance import tolerance_ms
+from ktui.adapters.records.reading.record_stream import RecordStream
 
 _CHECKED_PARTITIONS: Final = 4
 

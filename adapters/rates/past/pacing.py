@@ -9,13 +9,13 @@ from collections.abc import Callable, Sequence
 from math import inf
 from typing import Final
 
-from ktui._adapters.client.connections.gate.gate import gate_of
-from ktui._adapters.client.connections.lane import Lane
-from ktui._adapters.client.connections.pool import BrokerPool
-from ktui._adapters.client.requests.offsets.search import search_offsets
-from ktui._adapters.client.types import OffsetSearch, OffsetSpec, Timestamps, TopicPartition
-from ktui._adapters.common.concurrency import shielded
-from ktui._adapters.common.errors import AdapterError
+from ktui.adapters.client.connections.gate.gate import gate_of
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.requests.offsets.search import search_offsets
+from ktui.adapters.client.types import OffsetSearch, OffsetSpec, Timestamps, TopicPartition
+from ktui.adapters.common.concurrency import shielded
+from ktui.adapters.common.errors import AdapterError
 
 MIN_BATCH: Final = 10
 MAX_BATCH: Final = 100

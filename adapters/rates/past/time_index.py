@@ -6,7 +6,7 @@ from array import array
 from bisect import bisect_right
 from math import inf
 
-from ktui._adapters.client.types import OffsetAndTimestamp
+from ktui.adapters.client.types import OffsetAndTimestamp
 
 
 class TimeIndex:

@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Sequence
 from typing import Final
 
-from ktui._adapters.client.types import TopicPartition
-from ktui._adapters.cluster.topics import Topic
-from ktui._adapters.rates.keys import RateKey
-from ktui._adapters.rates.past.history import TrafficQuery
-from ktui._adapters.rates.past.leader_search import COARSE_LOOKUPS, LARGE_BATCHES_FROM_PER_S
-from ktui._adapters.rates.past.model import BACKFILL_MS, step_boundaries
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.rates.keys import RateKey
+from ktui.adapters.rates.past.history import TrafficQuery
+from ktui.adapters.rates.past.leader_search import COARSE_LOOKUPS, LARGE_BATCHES_FROM_PER_S
+from ktui.adapters.rates.past.model import BACKFILL_MS, step_boundaries
 
 LiveRate = Callable[[str], float | None]
 _STEP_MS: Final = 15_000

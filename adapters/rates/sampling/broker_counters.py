@@ -17,19 +17,19 @@ from functools import partial
 from typing import Final, TypeVar
 from urllib.parse import urlsplit
 
-from ktui._adapters.cluster.model import ClusterSnapshot, broker_location
-from ktui._adapters.common.daemon_thread import start
-from ktui._adapters.common.errors import AdapterError, ConfigError, NoResponseError, ProtocolError
-from ktui._adapters.common.formats import format_limit
-from ktui._adapters.common.secret import Secret
-from ktui._adapters.common.web_address import parse_web_address
-from ktui._adapters.polling.poller import Poller, PollState
-from ktui._adapters.rates.exact import BrokerCounters, ExactRates
-from ktui._adapters.rates.metrics_text import full_jolokia_request, parse_jolokia, parse_prometheus
-from ktui._adapters.tunnels.login_gate import CredentialsRejectedError, login_gate_for
-from ktui._adapters.tunnels.redaction import redact_url_credentials
-from ktui._adapters.tunnels.tunnel import Tunnel
-from ktui._adapters.tunnels.web import NoRedirects, create_opener
+from ktui.adapters.cluster.model import ClusterSnapshot, broker_location
+from ktui.adapters.common.daemon_thread import start
+from ktui.adapters.common.errors import AdapterError, ConfigError, NoResponseError, ProtocolError
+from ktui.adapters.common.formats import format_limit
+from ktui.adapters.common.secret import Secret
+from ktui.adapters.common.web_address import parse_web_address
+from ktui.adapters.polling.poller import Poller, PollState
+from ktui.adapters.rates.exact import BrokerCounters, ExactRates
+from ktui.adapters.rates.metrics_text import full_jolokia_request, parse_jolokia, parse_prometheus
+from ktui.adapters.tunnels.login_gate import CredentialsRejectedError, login_gate_for
+from ktui.adapters.tunnels.redaction import redact_url_credentials
+from ktui.adapters.tunnels.tunnel import Tunnel
+from ktui.adapters.tunnels.web import NoRedirects, create_opener
 
 T = TypeVar("T")
 

@@ -6,9 +6,9 @@ from collections.abc import Collection, Iterable, Iterator
 from math import ceil
 from typing import Final
 
-from ktui._adapters.cluster.topics import Topic, TopicMap
-from ktui._adapters.common.steps import Steps
-from ktui._adapters.rates.tracker import TopicRateTracker
+from ktui.adapters.cluster.topics import Topic, TopicMap
+from ktui.adapters.common.steps import Steps
+from ktui.adapters.rates.tracker import TopicRateTracker
 
 SMALL_CLUSTER_PARTITIONS: Final = 1_000
 """The partition count up to which all topics of a cluster are sampled every tick."""

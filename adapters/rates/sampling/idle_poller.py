@@ -7,23 +7,23 @@ import time
 from collections.abc import Mapping
 from typing import Final, NamedTuple
 
-from ktui._adapters.client.requests.offsets.table import EndOffsets, decode
-from ktui._adapters.cluster.model import ClusterSnapshot, broker_location
-from ktui._adapters.cluster.partitions import Column, column
-from ktui._adapters.cluster.topics import Topic, TopicMap
-from ktui._adapters.common.errors import AdapterError
-from ktui._adapters.common.steps import Steps, StepTimer, run_steps
-from ktui._adapters.polling.poller import Poller
-from ktui._adapters.rates.sampling.idle_topics import IdleCheckResult, IdleTopics, OffsetSample, TopicCursor
-from ktui._adapters.rates.sampling.offsets_channel import (
+from ktui.adapters.client.requests.offsets.table import EndOffsets, decode
+from ktui.adapters.cluster.model import ClusterSnapshot, broker_location
+from ktui.adapters.cluster.partitions import Column, column
+from ktui.adapters.cluster.topics import Topic, TopicMap
+from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.common.steps import Steps, StepTimer, run_steps
+from ktui.adapters.polling.poller import Poller
+from ktui.adapters.rates.sampling.idle_topics import IdleCheckResult, IdleTopics, OffsetSample, TopicCursor
+from ktui.adapters.rates.sampling.offsets_channel import (
     LeaderOffsetsRequest,
     OffsetsChannel,
     RawOffsetsResponse,
 )
-from ktui._adapters.rates.sampling.offsets_requests import build_offset_requests
-from ktui._adapters.rates.sampling.poller import RatesPoller
-from ktui._adapters.rates.sleep import SleepDetector
-from ktui._adapters.rates.tracker import ENTRY_BYTES
+from ktui.adapters.rates.sampling.offsets_requests import build_offset_requests
+from ktui.adapters.rates.sampling.poller import RatesPoller
+from ktui.adapters.rates.sleep import SleepDetector
+from ktui.adapters.rates.tracker import ENTRY_BYTES
 
 FIRST_PERIOD_S: Final = 1.0
 PERIOD_S: Final = 2.0

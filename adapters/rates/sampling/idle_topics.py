@@ -6,9 +6,9 @@ from array import array
 from collections.abc import Iterable, Mapping, Sequence, Set
 from typing import Final, NamedTuple
 
-from ktui._adapters.cluster.topics import Topic, TopicMap
-from ktui._adapters.common.steps import Steps
-from ktui._adapters.rates.tracker import ENTRY_BYTES, TOPIC_BYTES, TopicRateTracker
+from ktui.adapters.cluster.topics import Topic, TopicMap
+from ktui.adapters.common.steps import Steps
+from ktui.adapters.rates.tracker import ENTRY_BYTES, TOPIC_BYTES, TopicRateTracker
 
 NOT_REPORTED: Final = -1
 NO_LEADER: Final = -2

@@ -5,15 +5,15 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from typing import Final, NamedTuple
 
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.client.requests.offsets.table import EndOffsets, OffsetRows
-from ktui._adapters.client.requests.offsets.template import RepeatedResponses
-from ktui._adapters.common.errors import AdapterError
-from ktui._adapters.common.steps import Steps, StepTimer, run_steps
-from ktui._adapters.rates.sampling.busy_topics import iter_leader_partitions
-from ktui._adapters.rates.sampling.offsets_channel import LeaderOffsetsRequest, OffsetsChannel
-from ktui._adapters.rates.sampling.offsets_requests import batch_by_leader
-from ktui._adapters.rates.tracker import TopicRateTracker
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.requests.offsets.table import EndOffsets, OffsetRows
+from ktui.adapters.client.requests.offsets.template import RepeatedResponses
+from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.common.steps import Steps, StepTimer, run_steps
+from ktui.adapters.rates.sampling.busy_topics import iter_leader_partitions
+from ktui.adapters.rates.sampling.offsets_channel import LeaderOffsetsRequest, OffsetsChannel
+from ktui.adapters.rates.sampling.offsets_requests import batch_by_leader
+from ktui.adapters.rates.tracker import TopicRateTracker
 
 STALE_LEADER: Final = frozenset({
     ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, ErrorCode.LEADER_NOT_AVAILABLE, ErrorCode.NOT_LEADER_OR_FOLLOWER,

@@ -8,25 +8,25 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 from typing import Final
 
-from ktui._adapters.client.connections.lane import Lane
-from ktui._adapters.client.connections.response_times import timed
-from ktui._adapters.client.protocol.error_codes import error_for_code
-from ktui._adapters.client.requests.log_dirs import describe_log_dirs
-from ktui._adapters.client.requests.offsets.table import EndOffsets, decode
-from ktui._adapters.cluster.model import BrokerState, ClusterSnapshot, ReadFailure, broker_location
-from ktui._adapters.cluster.partitions import Column, column
-from ktui._adapters.cluster.topics import Topic
-from ktui._adapters.common.errors import AdapterError
-from ktui._adapters.common.steps import run_steps
-from ktui._adapters.rates.keys import MeasuredRate, RateMethod
-from ktui._adapters.rates.sampling.offsets_channel import (
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.connections.response_times import timed
+from ktui.adapters.client.protocol.error_codes import error_for_code
+from ktui.adapters.client.requests.log_dirs import describe_log_dirs
+from ktui.adapters.client.requests.offsets.table import EndOffsets, decode
+from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, ReadFailure, broker_location
+from ktui.adapters.cluster.partitions import Column, column
+from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.common.steps import run_steps
+from ktui.adapters.rates.keys import MeasuredRate, RateMethod
+from ktui.adapters.rates.sampling.offsets_channel import (
     LeaderOffsetsRequest,
     OffsetsChannel,
     OffsetsLinks,
     RawOffsetsResponse,
 )
-from ktui._adapters.rates.sampling.offsets_requests import build_offset_requests
-from ktui._frozen import frozen
+from ktui.adapters.rates.sampling.offsets_requests import build_offset_requests
+from ktui.frozen import frozen
 
 _pause = asyncio.sleep
 LOG_DIRS_S: Final = 10.0

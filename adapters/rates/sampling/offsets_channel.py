@@ -8,20 +8,20 @@ from collections.abc import Mapping
 from dataclasses import field
 from typing import Final, NamedTuple, Protocol
 
-from ktui._adapters.client.connections.lane import Lane
-from ktui._adapters.client.connections.link import Link
-from ktui._adapters.client.connections.response_times import timed
-from ktui._adapters.client.requests.offsets.denied_topics import request_offsets
-from ktui._adapters.client.requests.offsets.wire import (
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.connections.response_times import timed
+from ktui.adapters.client.requests.offsets.denied_topics import request_offsets
+from ktui.adapters.client.requests.offsets.wire import (
     API_KEY,
     LATEST,
     OffsetsEntry,
     encode,
     version_for,
 )
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.errors import AdapterError
-from ktui._frozen import mutable
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import AdapterError
+from ktui.frozen import mutable
 
 RESPONSE_TIMEOUT_S: Final = 2.0
 FAILURE_EXPIRY_S: Final = 15.0

@@ -6,11 +6,11 @@ from collections import defaultdict
 from collections.abc import Iterable, Sequence
 from typing import Final, TypeVar
 
-from ktui._adapters.client.requests.offsets.wire import MAX_PARTITIONS_PER_REQUEST
-from ktui._adapters.cluster.partitions import partitions_by_leader
-from ktui._adapters.cluster.topics import Topic
-from ktui._adapters.common.steps import Steps, StepTimer
-from ktui._adapters.rates.sampling.offsets_channel import LeaderOffsetsRequest
+from ktui.adapters.client.requests.offsets.wire import MAX_PARTITIONS_PER_REQUEST
+from ktui.adapters.cluster.partitions import partitions_by_leader
+from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.common.steps import Steps, StepTimer
+from ktui.adapters.rates.sampling.offsets_channel import LeaderOffsetsRequest
 
 T = TypeVar("T")
 _CLOCK_CHECK_INTERVAL: Final = 32

@@ -8,25 +8,25 @@ from collections.abc import Callable, Iterable, Mapping, Sequence, Set
 from itertools import chain
 from typing import Final
 
-from ktui._adapters.client.protocol.error_code_list import AUTHORIZATION_ERRORS
-from ktui._adapters.cluster.model import BrokerState, ClusterSnapshot, broker_location
-from ktui._adapters.cluster.topic_names import is_internal_name
-from ktui._adapters.cluster.topics import TopicMap
-from ktui._adapters.common.errors import AdapterError
-from ktui._adapters.common.formats import and_more
-from ktui._adapters.common.steps import Steps, run_steps
-from ktui._adapters.polling.poller import Poller, PollState
-from ktui._adapters.polling.rest import REST_AFTER_S, REST_PERIOD_S
-from ktui._adapters.rates.last_offsets import LastEndOffsets
-from ktui._adapters.rates.meter import TrafficMeter
-from ktui._adapters.rates.sampling.busy_topics import BusyTopics
-from ktui._adapters.rates.sampling.leader_batch import STALE_LEADER, LeaderBatch, build_leader_batches
-from ktui._adapters.rates.sampling.offsets_channel import OffsetsChannels
-from ktui._adapters.rates.sampling.resting import is_idle, resting_topics
-from ktui._adapters.rates.sleep import SleepDetector
-from ktui._adapters.rates.snapshot import EMPTY_RATES, RatesSnapshot
-from ktui._adapters.rates.store import RateStore, Tick
-from ktui._adapters.rates.tracker import LeaderPartitions, TopicRateTracker
+from ktui.adapters.client.protocol.error_code_list import AUTHORIZATION_ERRORS
+from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, broker_location
+from ktui.adapters.cluster.topic_names import is_internal_name
+from ktui.adapters.cluster.topics import TopicMap
+from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.common.formats import and_more
+from ktui.adapters.common.steps import Steps, run_steps
+from ktui.adapters.polling.poller import Poller, PollState
+from ktui.adapters.polling.rest import REST_AFTER_S, REST_PERIOD_S
+from ktui.adapters.rates.last_offsets import LastEndOffsets
+from ktui.adapters.rates.meter import TrafficMeter
+from ktui.adapters.rates.sampling.busy_topics import BusyTopics
+from ktui.adapters.rates.sampling.leader_batch import STALE_LEADER, LeaderBatch, build_leader_batches
+from ktui.adapters.rates.sampling.offsets_channel import OffsetsChannels
+from ktui.adapters.rates.sampling.resting import is_idle, resting_topics
+from ktui.adapters.rates.sleep import SleepDetector
+from ktui.adapters.rates.snapshot import EMPTY_RATES, RatesSnapshot
+from ktui.adapters.rates.store import RateStore, Tick
+from ktui.adapters.rates.tracker import LeaderPartitions, TopicRateTracker
 
 TICK_S: Final = 1.0
 RESPONSE_WAIT_S: Final = 0.7

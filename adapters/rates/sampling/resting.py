@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterable
 
-from ktui._adapters.polling.rest import REST_AFTER_S
-from ktui._adapters.rates.tracker import TopicRateTracker
+from ktui.adapters.polling.rest import REST_AFTER_S
+from ktui.adapters.rates.tracker import TopicRateTracker
 
 
 def resting_topics(

@@ -11,20 +11,20 @@ from functools import partial
 from operator import attrgetter
 from typing import Any, Final
 
-from ktui._adapters.cluster.model import ReadFailure
-from ktui._adapters.common.errors import ProtocolError
-from ktui._adapters.connectors.model import Connector, ConnectorsSnapshot
-from ktui._adapters.groups.model import GroupListing
-from ktui._adapters.groups.snapshot import GroupsSnapshot
-from ktui._adapters.live.state_publisher import ClusterState
-from ktui._adapters.problems.model import Problem
-from ktui._adapters.problems.tracker import NOT_CHECKED, ProblemsSnapshot
-from ktui._adapters.recordings.derived.group_codec import decode_group, encode_group
-from ktui._adapters.recordings.derived.lists import ListReader, ListWriter
-from ktui._adapters.recordings.derived.pacing import GroupPacer
-from ktui._adapters.recordings.json_codec import from_plain, to_plain
-from ktui._adapters.recordings.payload import Blobs
-from ktui._frozen import frozen
+from ktui.adapters.cluster.model import ReadFailure
+from ktui.adapters.common.errors import ProtocolError
+from ktui.adapters.connectors.model import Connector, ConnectorsSnapshot
+from ktui.adapters.groups.model import GroupListing
+from ktui.adapters.groups.snapshot import GroupsSnapshot
+from ktui.adapters.live.state_publisher import ClusterState
+from ktui.adapters.problems.model import Problem
+from ktui.adapters.problems.tracker import NOT_CHECKED, ProblemsSnapshot
+from ktui.adapters.recordings.derived.group_codec import decode_group, encode_group
+from ktui.adapters.recordings.derived.lists import ListReader, ListWriter
+from ktui.adapters.recordings.derived.pacing import GroupPacer
+from ktui.adapters.recordings.json_codec import from_plain, to_plain
+from ktui.adapters.recordings.payload import Blobs
+from ktui.frozen import frozen
 
 GROUPS: Final = "groups"
 CONNECTORS: Final = "connectors"

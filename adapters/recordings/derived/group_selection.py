@@ -7,9 +7,9 @@ from __future__ import annotations
 
 from typing import Final
 
-from ktui._adapters.groups.model import EMPTY_STATES, GroupDetail, GroupListing, TopicConsumers
-from ktui._adapters.groups.snapshot import GroupInterest, GroupsSnapshot
-from ktui._adapters.problems.tracker import ProblemsSnapshot
+from ktui.adapters.groups.model import EMPTY_STATES, GroupDetail, GroupListing, TopicConsumers
+from ktui.adapters.groups.snapshot import GroupInterest, GroupsSnapshot
+from ktui.adapters.problems.tracker import ProblemsSnapshot
 
 MAX_GROUPS: Final = 50
 MAX_PARTITIONS: Final = 500

@@ -11,10 +11,10 @@ import json
 from collections.abc import Callable, Iterable, Sequence
 from typing import Any, Generic, NamedTuple, TypeVar
 
-from ktui._adapters.common.errors import ProtocolError
-from ktui._adapters.common.gc_tuning import CONSOLE_MIN_OBJECTS_TO_FREEZE, freeze_allocations
-from ktui._adapters.recordings.json_codec import Plain
-from ktui._adapters.recordings.payload import Blobs, blob_appender
+from ktui.adapters.common.errors import ProtocolError
+from ktui.adapters.common.gc_tuning import CONSOLE_MIN_OBJECTS_TO_FREEZE, freeze_allocations
+from ktui.adapters.recordings.json_codec import Plain
+from ktui.adapters.recordings.payload import Blobs, blob_appender
 
 T = TypeVar("T")
 Pieces = list[Any]

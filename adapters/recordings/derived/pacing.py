@@ -6,8 +6,8 @@ from collections.abc import Mapping
 from math import inf
 from typing import Final
 
-from ktui._adapters.groups.model import GroupDetail
-from ktui._adapters.groups.schedule import PARTITIONS_PER_S
+from ktui.adapters.groups.model import GroupDetail
+from ktui.adapters.groups.schedule import PARTITIONS_PER_S
 
 BURST_S: Final = 20.0
 """The number of seconds for which unused credit accumulates."""

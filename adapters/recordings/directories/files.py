@@ -8,7 +8,7 @@ from datetime import UTC, datetime
 from pathlib import Path
 from typing import Final, NamedTuple
 
-from ktui._adapters.recordings.frames import MAGIC
+from ktui.adapters.recordings.frames import MAGIC
 
 _NAME_PATTERN: Final = re.compile(r"\d{8}T\d{6}Z\.ktui")
 _TIMESTAMP_FORMAT: Final = "%Y%m%dT%H%M%SZ"

@@ -9,8 +9,8 @@ from pathlib import Path
 from typing import Final
 from urllib.parse import quote
 
-from ktui._adapters.changes.audit import default_state_directory
-from ktui._adapters.recordings.directories.files import list_recordings
+from ktui.adapters.changes.audit import default_state_directory
+from ktui.adapters.recordings.directories.files import list_recordings
 
 _MAX_NAME_BYTES: Final = 255
 """The file name limit of common file systems. A list of bootstrap servers can exceed it."""

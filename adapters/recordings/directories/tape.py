@@ -8,13 +8,13 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Final
 
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.common.formats import counted
-from ktui._adapters.common.suggestions import unbroken
-from ktui._adapters.recordings.directories.files import list_recordings
-from ktui._adapters.recordings.documents import DataLossStep, Step
-from ktui._adapters.recordings.frames import FILE_HEADER_BYTES, FRAME_HEADER_BYTES, parse_frame_header
-from ktui._adapters.recordings.recording import Recording
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.common.formats import counted
+from ktui.adapters.common.suggestions import unbroken
+from ktui.adapters.recordings.directories.files import list_recordings
+from ktui.adapters.recordings.documents import DataLossStep, Step
+from ktui.adapters.recordings.frames import FILE_HEADER_BYTES, FRAME_HEADER_BYTES, parse_frame_header
+from ktui.adapters.recordings.recording import Recording
 
 MAX_OPEN_FILES: Final = 4
 _MAX_LISTED_FILES: Final = 5

@@ -8,18 +8,18 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Final
 
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.common.file_lock import lock_now
-from ktui._adapters.recordings.directories.files import (
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.common.file_lock import lock_now
+from ktui.adapters.recordings.directories.files import (
     TimestampedFile,
     is_recorder_file,
     list_recordings,
     recording_file_name,
 )
-from ktui._adapters.recordings.directories.locations import register_directory
-from ktui._adapters.recordings.recording import Recording
-from ktui._adapters.recordings.writer import RecordingFile
-from ktui._frozen import frozen
+from ktui.adapters.recordings.directories.locations import register_directory
+from ktui.adapters.recordings.recording import Recording
+from ktui.adapters.recordings.writer import RecordingFile
+from ktui.frozen import frozen
 
 FILE_DURATION_S: Final = 3_600
 MIN_FILES: Final = 10

@@ -7,18 +7,18 @@ import struct
 from collections.abc import Callable, Iterable, Mapping
 from typing import Any, Final
 
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.client.connections.link import VersionRange
-from ktui._adapters.client.connections.pool import BrokerPool
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.client.protocol.primitive_types import WireReader
-from ktui._adapters.client.types import OffsetSpec, TopicPartition
-from ktui._adapters.cluster.model import ClusterSnapshot
-from ktui._adapters.cluster.partitions import partitions
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.recordings.playback_status import PlaybackStatus
-from ktui._adapters.recordings.samples.logs import SampleLog, generate_logs
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.connections.link import VersionRange
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.protocol.primitive_types import WireReader
+from ktui.adapters.client.types import OffsetSpec, TopicPartition
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.cluster.partitions import partitions
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.recordings.playback_status import PlaybackStatus
+from ktui.adapters.recordings.samples.logs import SampleLog, generate_logs
 
 _VERSIONS: Final[Mapping[int, VersionRange]] = {
     ApiKey.METADATA: VersionRange(4, 4),

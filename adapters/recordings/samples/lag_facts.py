@@ -5,17 +5,17 @@ from __future__ import annotations
 from collections.abc import Callable
 from math import inf
 
-from ktui._adapters.client.types import TopicPartition
-from ktui._adapters.cluster.model import ClusterSnapshot
-from ktui._adapters.groups.causes.facts import (
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.groups.causes.facts import (
     MIN_COMMITS,
     GroupFacts,
     OffsetMove,
     PartitionFacts,
     UnreadRecord,
 )
-from ktui._adapters.groups.causes.inspection import leaderless_issues
-from ktui._adapters.groups.model import GroupDetail, GroupPartition
+from ktui.adapters.groups.causes.inspection import leaderless_issues
+from ktui.adapters.groups.model import GroupDetail, GroupPartition
 
 KeyAt = Callable[[TopicPartition, float], bytes | None]
 """A function that returns the key of a partition's first record at or after a time."""

@@ -9,9 +9,9 @@ from collections.abc import Mapping
 from random import Random
 from typing import Final, NamedTuple
 
-from ktui._adapters.client.batches.builder import NO_PRODUCER_ID, BatchBuilder
-from ktui._adapters.records.partitioning.partitioners import partition_for_key
-from ktui._adapters.records.record import Headers
+from ktui.adapters.client.batches.builder import NO_PRODUCER_ID, BatchBuilder
+from ktui.adapters.records.partitioning.partitioners import partition_for_key
+from ktui.adapters.records.record import Headers
 
 _ORDER_INTERVAL_MS: Final = 200
 _DELAYS_MS: Final = {"clicks": 0, "orders": 40, "stock": 65, "payments": 180, "invoices": 420, "audit": 450}

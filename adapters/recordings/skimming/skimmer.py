@@ -6,7 +6,7 @@ from collections import deque
 from collections.abc import Iterator, Sequence
 from typing import Any, Final
 
-from ktui._adapters.cluster.events import (
+from ktui.adapters.cluster.events import (
     BrokersChanged,
     ClusterIdentified,
     ControllerChanged,
@@ -16,12 +16,12 @@ from ktui._adapters.cluster.events import (
     TopicsReplaced,
     VersionsInferred,
 )
-from ktui._adapters.common.errors import ProtocolError
-from ktui._adapters.recordings.derived.codec import CONNECTORS
-from ktui._adapters.recordings.documents import DerivedStep, EventsStep, Step, decode_events_step
-from ktui._adapters.recordings.frames import FrameHeader
-from ktui._adapters.recordings.payload import unpack_payload
-from ktui._adapters.recordings.stored_names import STORED_NAMES
+from ktui.adapters.common.errors import ProtocolError
+from ktui.adapters.recordings.derived.codec import CONNECTORS
+from ktui.adapters.recordings.documents import DerivedStep, EventsStep, Step, decode_events_step
+from ktui.adapters.recordings.frames import FrameHeader
+from ktui.adapters.recordings.payload import unpack_payload
+from ktui.adapters.recordings.stored_names import STORED_NAMES
 
 SKIPPED: Final = (QuorumObserved, LogDirsObserved)
 """The event types that the timeline does not use. The newest event of each type replaces all earlier ones."""

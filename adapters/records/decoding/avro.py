@@ -18,11 +18,11 @@ import fastavro
 from fastavro.read import LOGICAL_READERS
 from fastavro.schema import SchemaParseException, UnknownType
 
-from ktui._adapters.common.decoded_text import SchemaReader
-from ktui._adapters.common.text_files import parse_commented_json
-from ktui._adapters.records.decoding import avro_types
-from ktui._adapters.records.decoding.avro_logical import READERS, LogicalReader, prepare_schema
-from ktui._adapters.records.decoding.registry_client import Schema
+from ktui.adapters.common.decoded_text import SchemaReader
+from ktui.adapters.common.text_files import parse_commented_json
+from ktui.adapters.records.decoding import avro_types
+from ktui.adapters.records.decoding.avro_logical import READERS, LogicalReader, prepare_schema
+from ktui.adapters.records.decoding.registry_client import Schema
 
 __all__ = [
     "FAILURES",

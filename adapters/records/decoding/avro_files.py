@@ -8,10 +8,10 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Any, Final
 
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.common.text_files import read_text, strip_comments
-from ktui._adapters.records.decoding.avro import FAILURES, UnknownType, parse_avro_schema
-from ktui._adapters.records.decoding.registry_client import ReferencedSchema, Schema
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.common.text_files import read_text, strip_comments
+from ktui.adapters.records.decoding.avro import FAILURES, UnknownType, parse_avro_schema
+from ktui.adapters.records.decoding.registry_client import ReferencedSchema, Schema
 
 _MAX_FILES: Final = 1_000
 """The maximum number of sibling files to search for a type."""

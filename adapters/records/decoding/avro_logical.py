@@ -17,7 +17,7 @@ from decimal import Decimal, InvalidOperation
 from typing import Any, Final, NamedTuple
 from uuid import UUID
 
-from ktui._adapters.client.protocol.primitive_types import uvarint, uvarint_bytes
+from ktui.adapters.client.protocol.primitive_types import uvarint, uvarint_bytes
 
 Content = dict[str, Any]
 LogicalReader = Callable[[Any, Content], object]

@@ -6,10 +6,10 @@ from base64 import b64encode
 from collections.abc import Iterable, Iterator, Sequence
 from typing import Any, Final
 
-from ktui._adapters.client.protocol.primitive_types import uvarint_bytes
-from ktui._adapters.common.decoded_text import TYPE_FIELD
-from ktui._adapters.records.decoding.avro_logical import PRIVATE_PREFIX, Content, LogicalReader, logical_type
-from ktui._adapters.records.decoding.connect_types import (
+from ktui.adapters.client.protocol.primitive_types import uvarint_bytes
+from ktui.adapters.common.decoded_text import TYPE_FIELD
+from ktui.adapters.records.decoding.avro_logical import PRIVATE_PREFIX, Content, LogicalReader, logical_type
+from ktui.adapters.records.decoding.connect_types import (
     DECIMAL,
     LOGICAL_NAMES,
     VARIABLE_DECIMAL,
@@ -17,7 +17,7 @@ from ktui._adapters.records.decoding.connect_types import (
     read_logical,
     write_logical,
 )
-from ktui._adapters.records.key_values import as_number, text_needle
+from ktui.adapters.records.key_values import as_number, text_needle
 
 _CONNECT: Final = f"{PRIVATE_PREFIX}connect"
 _NAMED: Final = f"{PRIVATE_PREFIX}named"

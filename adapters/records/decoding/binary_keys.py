@@ -6,9 +6,9 @@ import re
 from dataclasses import replace
 from typing import Final
 
-from ktui._adapters.common.decoded_text import DecodedText, TextForm
-from ktui._adapters.common.schema_ids import PREFIX, has_schema_prefix
-from ktui._adapters.records.decoding.windows import split_window
+from ktui.adapters.common.decoded_text import DecodedText, TextForm
+from ktui.adapters.common.schema_ids import PREFIX, has_schema_prefix
+from ktui.adapters.records.decoding.windows import split_window
 
 _LETTER: Final = r"[-.:/@0-9A-Za-z_\u00c0-\u00ff]"
 """A character of a typical identifier. Only a quarter of all random bytes are one."""

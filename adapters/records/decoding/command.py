@@ -24,11 +24,11 @@ from contextlib import suppress
 from pathlib import PurePath
 from typing import Final
 
-from ktui._adapters.common.data_formats import DecoderCommand
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.common.exact_json import parse_json_last_wins
-from ktui._adapters.common.formats import format_limit
-from ktui._adapters.records.decoding.formats import MAX_WHOLE_BYTES
+from ktui.adapters.common.data_formats import DecoderCommand
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.common.exact_json import parse_json_last_wins
+from ktui.adapters.common.formats import format_limit
+from ktui.adapters.records.decoding.formats import MAX_WHOLE_BYTES
 
 RESPONSE_TIMEOUT_S: Final = 10.0
 UNDECODED: Final = ""

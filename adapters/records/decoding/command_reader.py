@@ -7,17 +7,17 @@ from collections.abc import Callable, Iterable, Sequence
 from functools import lru_cache
 from typing import Final
 
-from ktui._adapters.common import daemon_thread
-from ktui._adapters.common.data_formats import DecoderCommand, find_decoder_command
-from ktui._adapters.common.decoded_text import DecodedText, RecordPart, TextForm
-from ktui._adapters.common.formats import format_limit
-from ktui._adapters.records.decoding.command import (
+from ktui.adapters.common import daemon_thread
+from ktui.adapters.common.data_formats import DecoderCommand, find_decoder_command
+from ktui.adapters.common.decoded_text import DecodedText, RecordPart, TextForm
+from ktui.adapters.common.formats import format_limit
+from ktui.adapters.records.decoding.command import (
     UNDECODED,
     DecoderCommandError,
     DecoderProcess,
     shared_process,
 )
-from ktui._adapters.records.decoding.formats import MAX_WHOLE_BYTES
+from ktui.adapters.records.decoding.formats import MAX_WHOLE_BYTES
 
 Request = tuple[DecoderProcess, bytes]
 _MAX_QUEUED: Final = 500

@@ -6,9 +6,9 @@ import re
 from dataclasses import replace
 from typing import Final
 
-from ktui._adapters.common.decoded_text import DecodedText, TextForm
-from ktui._adapters.common.exact_json import dump_exact_json, parse_json_last_wins
-from ktui._adapters.records.decoding.connect_types import convert, read_logical
+from ktui.adapters.common.decoded_text import DecodedText, TextForm
+from ktui.adapters.common.exact_json import dump_exact_json, parse_json_last_wins
+from ktui.adapters.records.decoding.connect_types import convert, read_logical
 
 ENVELOPE_START: Final = r'\s*\{\s*"(?:schema|payload)"'
 _ENVELOPE_START: Final = re.compile(ENVELOPE_START)

@@ -12,8 +12,8 @@ from datetime import UTC, date, timedelta
 from decimal import Decimal
 from typing import Any, Final
 
-from ktui._adapters.common.exact_json import ExactFloat
-from ktui._adapters.parsing.instants import parse_instant
+from ktui.adapters.common.exact_json import ExactFloat
+from ktui.adapters.parsing.instants import parse_instant
 
 ConnectSchema = dict[str, Any]
 Conversion = Callable[[Any, ConnectSchema], object]

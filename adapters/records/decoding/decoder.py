@@ -10,38 +10,38 @@ from dataclasses import replace
 from functools import partial
 from typing import Final
 
-from ktui._adapters.common.data_formats import (
+from ktui.adapters.common.data_formats import (
     TEXT_FORMATS,
     DataFormat,
     DecoderCommand,
     RecordFormats,
 )
-from ktui._adapters.common.decoded_text import NULL, DecodedText, RecordPart, SchemaReader, TextForm
-from ktui._adapters.common.formats import format_limit
-from ktui._adapters.common.masking import MASK, NO_MASKS, Masks
-from ktui._adapters.common.schema_file import SchemaFile
-from ktui._adapters.common.schema_ids import PREFIX, schema_id
-from ktui._adapters.parsing.json_fields import EvaluationPendingError
-from ktui._adapters.records.decoding.binary_keys import read_binary
-from ktui._adapters.records.decoding.command import DecoderCommandError, DecoderProcess
-from ktui._adapters.records.decoding.command_reader import CommandReader
-from ktui._adapters.records.decoding.connect_json import unwrap_envelope
-from ktui._adapters.records.decoding.format_sample import NO_SAMPLE, Samples
-from ktui._adapters.records.decoding.formats import MAX_WHOLE_BYTES, needs_format, read_format, read_scalar
-from ktui._adapters.records.decoding.internal_json import may_have_internal_records, read_internal_record
-from ktui._adapters.records.decoding.json_schema import create_json_reader
-from ktui._adapters.records.decoding.plain import decode_prefix, read_as, read_plain
-from ktui._adapters.records.decoding.registry_client import JSON, PROTOBUF, Schema, SubjectSchemaId
-from ktui._adapters.records.decoding.schemas import SchemaId, SchemaKey, SchemaRegistry, UnavailableSchema
-from ktui._adapters.records.decoding.windows import Window, split_window
-from ktui._adapters.records.decoding.writer_schema import Headers, WriterSchema, resolve_writer_schema
-from ktui._adapters.records.record import Record
+from ktui.adapters.common.decoded_text import NULL, DecodedText, RecordPart, SchemaReader, TextForm
+from ktui.adapters.common.formats import format_limit
+from ktui.adapters.common.masking import MASK, NO_MASKS, Masks
+from ktui.adapters.common.schema_file import SchemaFile
+from ktui.adapters.common.schema_ids import PREFIX, schema_id
+from ktui.adapters.parsing.json_fields import EvaluationPendingError
+from ktui.adapters.records.decoding.binary_keys import read_binary
+from ktui.adapters.records.decoding.command import DecoderCommandError, DecoderProcess
+from ktui.adapters.records.decoding.command_reader import CommandReader
+from ktui.adapters.records.decoding.connect_json import unwrap_envelope
+from ktui.adapters.records.decoding.format_sample import NO_SAMPLE, Samples
+from ktui.adapters.records.decoding.formats import MAX_WHOLE_BYTES, needs_format, read_format, read_scalar
+from ktui.adapters.records.decoding.internal_json import may_have_internal_records, read_internal_record
+from ktui.adapters.records.decoding.json_schema import create_json_reader
+from ktui.adapters.records.decoding.plain import decode_prefix, read_as, read_plain
+from ktui.adapters.records.decoding.registry_client import JSON, PROTOBUF, Schema, SubjectSchemaId
+from ktui.adapters.records.decoding.schemas import SchemaId, SchemaKey, SchemaRegistry, UnavailableSchema
+from ktui.adapters.records.decoding.windows import Window, split_window
+from ktui.adapters.records.decoding.writer_schema import Headers, WriterSchema, resolve_writer_schema
+from ktui.adapters.records.record import Record
 
 MAX_DECODE_BYTES: Final = 1 << 20
 """The maximum size of a key or value that is decoded for a list row. Larger ones are shown as raw bytes."""
 _MODULES: Final = {
-    "AVRO": (TextForm.AVRO, "ktui._adapters.records.decoding.avro"),
-    PROTOBUF: (TextForm.PROTOBUF, "ktui._adapters.records.decoding.protobuf"),
+    "AVRO": (TextForm.AVRO, "ktui.adapters.records.decoding.avro"),
+    PROTOBUF: (TextForm.PROTOBUF, "ktui.adapters.records.decoding.protobuf"),
 }
 _MAX_CACHED_SAMPLES: Final = 1_000
 _MISSING_EXTRA: Final = "needs the registry extra"

@@ -11,13 +11,13 @@ from dataclasses import field, replace
 from operator import eq
 from typing import Final, Protocol
 
-from ktui._adapters.common.decoded_text import RecordPart, TextForm
-from ktui._adapters.common.schema_ids import schema_id
-from ktui._adapters.records.decoding.binary_keys import is_mostly_printable
-from ktui._adapters.records.decoding.formats import is_text, read_scalar
-from ktui._adapters.records.decoding.notation_sample import NO_NOTATION, NotationSample
-from ktui._adapters.records.decoding.windows import split_window
-from ktui._frozen import frozen
+from ktui.adapters.common.decoded_text import RecordPart, TextForm
+from ktui.adapters.common.schema_ids import schema_id
+from ktui.adapters.records.decoding.binary_keys import is_mostly_printable
+from ktui.adapters.records.decoding.formats import is_text, read_scalar
+from ktui.adapters.records.decoding.notation_sample import NO_NOTATION, NotationSample
+from ktui.adapters.records.decoding.windows import split_window
+from ktui.frozen import frozen
 
 _Kind = int | TextForm
 """What data looks like on its own: a schema ID, or a form."""

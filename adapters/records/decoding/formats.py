@@ -12,16 +12,16 @@ from contextlib import suppress
 from dataclasses import replace
 from typing import Final
 
-from ktui._adapters.client.protocol.compression import GZIP, ZSTD, decompress_up_to
-from ktui._adapters.common.data_formats import DataFormat
-from ktui._adapters.common.decoded_text import DecodedText, RecordPart, TextForm
-from ktui._adapters.common.exact_json import parse_json_last_wins
-from ktui._adapters.common.formats import format_limit
-from ktui._adapters.common.schema_ids import has_schema_prefix
-from ktui._adapters.records.decoding.binary_keys import is_mostly_printable, read_binary
-from ktui._adapters.records.decoding.connect_json import ENVELOPE_START, unwrap_envelope
-from ktui._adapters.records.decoding.plain import read_as, read_plain
-from ktui._adapters.records.decoding.windows import Window, split_window
+from ktui.adapters.client.protocol.compression import GZIP, ZSTD, decompress_up_to
+from ktui.adapters.common.data_formats import DataFormat
+from ktui.adapters.common.decoded_text import DecodedText, RecordPart, TextForm
+from ktui.adapters.common.exact_json import parse_json_last_wins
+from ktui.adapters.common.formats import format_limit
+from ktui.adapters.common.schema_ids import has_schema_prefix
+from ktui.adapters.records.decoding.binary_keys import is_mostly_printable, read_binary
+from ktui.adapters.records.decoding.connect_json import ENVELOPE_START, unwrap_envelope
+from ktui.adapters.records.decoding.plain import read_as, read_plain
+from ktui.adapters.records.decoding.windows import Window, split_window
 
 MAX_WHOLE_BYTES: Final = 16 << 20
 """The size up to which a record is decoded or decompressed when it is opened, printed, exported or searched."""
@@ -149,7 +149,7 @@ def _read_json(data: bytes) -> DecodedText | None:
 
 
 def _read_msgpack(data: bytes) -> DecodedText:
-    from ktui._adapters.records.decoding.message_pack import msgpack_to_json
+    from ktui.adapters.records.decoding.message_pack import msgpack_to_json
 
     return DecodedText(msgpack_to_json(data), TextForm.MSGPACK)
 

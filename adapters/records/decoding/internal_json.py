@@ -8,18 +8,18 @@ from functools import lru_cache
 from typing import Any, Final
 from uuid import UUID
 
-from ktui._adapters.cluster.mirror_topics import HEARTBEATS_TOPIC, MirrorLog, parse_mirror_topic
-from ktui._adapters.cluster.topic_names import OFFSETS_TOPIC, TRANSACTION_TOPIC
-from ktui._adapters.common.decoded_text import DecodedText, RecordPart, TextForm
-from ktui._adapters.common.errors import ProtocolError
-from ktui._adapters.records.decoding.internal_records import (
+from ktui.adapters.cluster.mirror_topics import HEARTBEATS_TOPIC, MirrorLog, parse_mirror_topic
+from ktui.adapters.cluster.topic_names import OFFSETS_TOPIC, TRANSACTION_TOPIC
+from ktui.adapters.common.decoded_text import DecodedText, RecordPart, TextForm
+from ktui.adapters.common.errors import ProtocolError
+from ktui.adapters.records.decoding.internal_records import (
     Fields,
     read_embedded,
     read_key,
     read_value,
 )
-from ktui._adapters.records.decoding.mirror_records import decode_checkpoint, decode_heartbeat, decode_sync
-from ktui._adapters.records.record import Record
+from ktui.adapters.records.decoding.mirror_records import decode_checkpoint, decode_heartbeat, decode_sync
+from ktui.adapters.records.record import Record
 
 DECODED_INTERNAL_TOPICS: Final = frozenset({OFFSETS_TOPIC, TRANSACTION_TOPIC})
 _STATUS: Final = "transactionStatus"

@@ -11,9 +11,9 @@ from collections.abc import Mapping
 from typing import Any, Final, NamedTuple
 from uuid import UUID
 
-from ktui._adapters.client.protocol.primitive_types import WireReader, decoding, uvarint
-from ktui._adapters.cluster.topic_names import OFFSETS_TOPIC, TRANSACTION_TOPIC
-from ktui._adapters.common.errors import ProtocolError
+from ktui.adapters.client.protocol.primitive_types import WireReader, decoding, uvarint
+from ktui.adapters.cluster.topic_names import OFFSETS_TOPIC, TRANSACTION_TOPIC
+from ktui.adapters.common.errors import ProtocolError
 
 _INTEGERS: Final = {"int8": 1, "int16": 2, "uint16": 2, "int32": 4, "int64": 8}
 

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from typing import Any
 
-from ktui._adapters.common.decoded_text import SchemaReader
-from ktui._adapters.common.exact_json import dump_exact_json, parse_json_last_wins
-from ktui._adapters.parsing.json_fields import try_parse_json
-from ktui._adapters.records.decoding.connect_types import (
+from ktui.adapters.common.decoded_text import SchemaReader
+from ktui.adapters.common.exact_json import dump_exact_json, parse_json_last_wins
+from ktui.adapters.parsing.json_fields import try_parse_json
+from ktui.adapters.records.decoding.connect_types import (
     DECIMAL,
     LOGICAL_NAMES,
     ConnectSchema,
@@ -15,8 +15,8 @@ from ktui._adapters.records.decoding.connect_types import (
     read_logical,
     struct_of,
 )
-from ktui._adapters.records.decoding.registry_client import Schema
-from ktui._adapters.records.key_values import text_needle
+from ktui.adapters.records.decoding.registry_client import Schema
+from ktui.adapters.records.key_values import text_needle
 
 
 def create_json_reader(schema: Schema) -> SchemaReader:

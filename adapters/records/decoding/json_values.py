@@ -4,13 +4,13 @@ from __future__ import annotations
 
 import json
 
-from ktui._adapters.common.decoded_text import DecodedText
+from ktui.adapters.common.decoded_text import DecodedText
 
 
 def key_text(reading: DecodedText) -> str:
     """Return a decoded key as a user would type it: a string without its quotes, and anything else as JSON.
 
-    >>> from ktui._adapters.common.decoded_text import TextForm
+    >>> from ktui.adapters.common.decoded_text import TextForm
     >>> key_text(DecodedText('"c42"', TextForm.AVRO)), key_text(DecodedText('{"id":7}', TextForm.AVRO))
     ('c42', '{"id":7}')
     """

@@ -9,8 +9,8 @@ import json
 import re
 from typing import Final, NamedTuple
 
-from ktui._adapters.client.protocol.primitive_types import WireReader, decoding
-from ktui._adapters.common.errors import ProtocolError
+from ktui.adapters.client.protocol.primitive_types import WireReader, decoding
+from ktui.adapters.common.errors import ProtocolError
 
 _STATUS_KEY: Final = re.compile(r"status-task-(.+)-(\d{1,9})|status-connector-(.+)")
 _CAUSE: Final = "\nCaused by: "

@@ -6,17 +6,17 @@ from collections.abc import Callable
 from dataclasses import replace
 from typing import Final
 
-from ktui._adapters.common.decoded_text import DecodedText, TextForm
-from ktui._adapters.records.decoding.binary_keys import (
+from ktui.adapters.common.decoded_text import DecodedText, TextForm
+from ktui.adapters.records.decoding.binary_keys import (
     SCALAR_SIZES,
     has_certain_word,
     is_mostly_printable,
     is_undecoded,
     read_in_notation,
 )
-from ktui._adapters.records.decoding.formats import is_text
-from ktui._adapters.records.decoding.windows import split_window
-from ktui._frozen import frozen
+from ktui.adapters.records.decoding.formats import is_text
+from ktui.adapters.records.decoding.windows import split_window
+from ktui.frozen import frozen
 
 _MIN_KEYS: Final = 6
 _MAX_KEYS: Final = 64

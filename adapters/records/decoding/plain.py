@@ -8,8 +8,8 @@ import struct
 from typing import Final
 from uuid import UUID
 
-from ktui._adapters.common.decoded_text import NULL, DecodedText, TextForm
-from ktui._adapters.records.decoding.json_text import is_json
+from ktui.adapters.common.decoded_text import NULL, DecodedText, TextForm
+from ktui.adapters.records.decoding.json_text import is_json
 
 _NUMBERS: Final = {TextForm.INT32: ">i", TextForm.INT64: ">q", TextForm.FLOAT32: ">f", TextForm.FLOAT64: ">d"}
 _HEX_WIDTH: Final = 16

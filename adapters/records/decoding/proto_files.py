@@ -10,11 +10,11 @@ from typing import Any, Final
 
 from google.protobuf import descriptor_pb2, message
 
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.common.text_files import read_bytes, read_text
-from ktui._adapters.records.decoding.proto_text import parse_proto
-from ktui._adapters.records.decoding.protobuf import FAILURES, WELL_KNOWN, build_file_descriptor, find_message
-from ktui._adapters.records.decoding.registry_client import PROTOBUF, ReferencedSchema, Schema
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.common.text_files import read_bytes, read_text
+from ktui.adapters.records.decoding.proto_text import parse_proto
+from ktui.adapters.records.decoding.protobuf import FAILURES, WELL_KNOWN, build_file_descriptor, find_message
+from ktui.adapters.records.decoding.registry_client import PROTOBUF, ReferencedSchema, Schema
 
 _MAX_FILE_BYTES: Final = 16 << 20
 _UNRESOLVED_NAME: Final = re.compile(r"resolve name '([^']+)'")

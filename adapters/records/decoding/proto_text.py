@@ -16,7 +16,7 @@ from google.protobuf.message import DecodeError
 from proto_schema_parser import ast
 from proto_schema_parser.parser import Parser
 
-from ktui._adapters.common.text_files import strip_comments
+from ktui.adapters.common.text_files import strip_comments
 
 MAX_PROTO_LENGTH: Final = 1 << 20
 _SCALARS: Final = {

@@ -16,14 +16,14 @@ from typing import Any, Final
 
 from google.protobuf import descriptor_pb2, descriptor_pool, json_format, message, message_factory
 
-from ktui._adapters.common.decoded_text import SchemaReader
-from ktui._adapters.common.exact_json import dump_exact_json
-from ktui._adapters.common.schema_ids import type_reference
-from ktui._adapters.records.decoding.connect_types import convert, read_logical
-from ktui._adapters.records.decoding.protobuf_builtins import BUILTIN_DESCRIPTORS
-from ktui._adapters.records.decoding.protobuf_json import ProtobufJsonWriter
-from ktui._adapters.records.decoding.protobuf_types import connect_schema
-from ktui._adapters.records.decoding.registry_client import Schema
+from ktui.adapters.common.decoded_text import SchemaReader
+from ktui.adapters.common.exact_json import dump_exact_json
+from ktui.adapters.common.schema_ids import type_reference
+from ktui.adapters.records.decoding.connect_types import convert, read_logical
+from ktui.adapters.records.decoding.protobuf_builtins import BUILTIN_DESCRIPTORS
+from ktui.adapters.records.decoding.protobuf_json import ProtobufJsonWriter
+from ktui.adapters.records.decoding.protobuf_types import connect_schema
+from ktui.adapters.records.decoding.registry_client import Schema
 
 FAILURES = (
     message.DecodeError, json_format.Error, ValueError, TypeError, LookupError, RecursionError, MemoryError,

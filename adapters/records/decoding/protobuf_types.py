@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from ktui._adapters.records.decoding.connect_types import VARIABLE_DECIMAL, ConnectSchema, struct_of
+from ktui.adapters.records.decoding.connect_types import VARIABLE_DECIMAL, ConnectSchema, struct_of
 
 
 def connect_schema(descriptor: Any) -> ConnectSchema | None:

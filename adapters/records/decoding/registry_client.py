@@ -21,13 +21,13 @@ from contextlib import suppress
 from typing import Any, Final, NamedTuple
 from uuid import UUID
 
-from ktui._adapters.authentication.security import TlsSettings
-from ktui._adapters.authentication.tls import create_https_context
-from ktui._adapters.common.web_address import WebAddress, parse_web_addresses
-from ktui._adapters.tunnels.http_responses import HttpFailure, classify_failure, describe_wait
-from ktui._adapters.tunnels.json_client import JsonHttpClient, describe_http_error
-from ktui._adapters.tunnels.tunnel import Tunnel
-from ktui._frozen import frozen
+from ktui.adapters.authentication.security import TlsSettings
+from ktui.adapters.authentication.tls import create_https_context
+from ktui.adapters.common.web_address import WebAddress, parse_web_addresses
+from ktui.adapters.tunnels.http_responses import HttpFailure, classify_failure, describe_wait
+from ktui.adapters.tunnels.json_client import JsonHttpClient, describe_http_error
+from ktui.adapters.tunnels.tunnel import Tunnel
+from ktui.frozen import frozen
 
 SchemaId = int | UUID
 """A numeric schema ID, or a GUID in Confluent 8 and later."""
@@ -329,7 +329,7 @@ def _compile_descriptor(text: str) -> str:
     This takes several tenths of a second, so it runs in the fetching thread.
     """
     try:
-        from ktui._adapters.records.decoding.proto_text import parse_proto
+        from ktui.adapters.records.decoding.proto_text import parse_proto
     except ImportError:
         return text  # Without the extra, the schema is unusable. The decoder reports that.
     try:

@@ -8,11 +8,11 @@ from pathlib import Path
 from typing import Any, Final
 from urllib.parse import urljoin
 
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.common.extras import requires_extra
-from ktui._adapters.common.schema_file import SchemaFile
-from ktui._adapters.common.text_files import read_text, strip_comments, typographic_quote_message
-from ktui._adapters.records.decoding.registry_client import JSON, PROTOBUF, ReferencedSchema, Schema
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.common.extras import requires_extra
+from ktui.adapters.common.schema_file import SchemaFile
+from ktui.adapters.common.text_files import read_text, strip_comments, typographic_quote_message
+from ktui.adapters.records.decoding.registry_client import JSON, PROTOBUF, ReferencedSchema, Schema
 
 _AVRO_ONLY: Final = ("record", "enum", "fixed", "error")
 """The type names that exist in Avro but not in JSON Schema."""
@@ -32,7 +32,7 @@ def read_schema(file: SchemaFile) -> Schema:
             if file.message is not None:
                 raise ConfigError(f"cannot use message {file.message}: {path} is not a Protobuf file")
             return _load_json_file(path, is_avro=suffix == _JSON_SUFFIXES[0])
-        from ktui._adapters.records.decoding import proto_files
+        from ktui.adapters.records.decoding import proto_files
     except ImportError:
         raise ConfigError(f"{path}: reading this file {requires_extra('registry')}") from None
     read = proto_files.load_proto_file if suffix == _PROTO else proto_files.load_descriptor_set
@@ -44,7 +44,7 @@ def _load_json_file(path: Path, *, is_avro: bool) -> Schema:
     text = strip_comments(read_text(path))  # Avro's own parser accepts comments.
     content = parse_schema_json(text, path)
     if is_avro or is_avro_only(content):
-        from ktui._adapters.records.decoding.avro_files import load_avro_schema
+        from ktui.adapters.records.decoding.avro_files import load_avro_schema
 
         return load_avro_schema(text, path)
     return _load_json_schema(text, path, "", set())

@@ -8,14 +8,14 @@ from collections.abc import Callable, Iterable, Sequence
 from dataclasses import field
 from typing import Final
 
-from ktui._adapters.authentication.security import TlsSettings
-from ktui._adapters.common import daemon_thread
-from ktui._adapters.common.decoded_text import RecordPart
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.common.schema_file import SchemaFile, find_schema_file
-from ktui._adapters.common.schema_ids import MAGIC, PREFIX, schema_id
-from ktui._adapters.common.topic_patterns import matches
-from ktui._adapters.records.decoding.registry_client import (
+from ktui.adapters.authentication.security import TlsSettings
+from ktui.adapters.common import daemon_thread
+from ktui.adapters.common.decoded_text import RecordPart
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.common.schema_file import SchemaFile, find_schema_file
+from ktui.adapters.common.schema_ids import MAGIC, PREFIX, schema_id
+from ktui.adapters.common.topic_patterns import matches
+from ktui.adapters.records.decoding.registry_client import (
     PROTOBUF,
     ReferencedSchema,
     RegistryClient,
@@ -26,8 +26,8 @@ from ktui._adapters.records.decoding.registry_client import (
     SubjectSchemaId,
     parse_registry_url,
 )
-from ktui._adapters.tunnels.tunnel import Tunnel
-from ktui._frozen import frozen
+from ktui.adapters.tunnels.tunnel import Tunnel
+from ktui.frozen import frozen
 
 __all__ = [
     "MAGIC",
@@ -185,7 +185,7 @@ class SchemaRegistry:
     def _load(self, wanted: SchemaKey) -> Schema:
         """Load a schema from its file or from the registry, blocking until it is done."""
         if isinstance(wanted, SchemaFile):
-            from ktui._adapters.records.decoding.schema_files import read_schema
+            from ktui.adapters.records.decoding.schema_files import read_schema
 
             return read_schema(wanted)
         if self._client is None:

@@ -5,8 +5,8 @@ from __future__ import annotations
 import re
 from typing import Final
 
-from ktui._adapters.records.decoding.formats import is_text
-from ktui._adapters.records.decoding.plain import decode_text
+from ktui.adapters.records.decoding.formats import is_text
+from ktui.adapters.records.decoding.plain import decode_text
 
 _STRAY_BYTE: Final = re.compile("[\udc80-\udcff]")
 _MAX_STRAY_SHARE: Final = 0.25

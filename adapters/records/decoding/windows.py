@@ -6,7 +6,7 @@ import struct
 from datetime import UTC, datetime, timedelta
 from typing import Final, NamedTuple
 
-from ktui._adapters.common.decoded_text import DecodedText, TextForm
+from ktui.adapters.common.decoded_text import DecodedText, TextForm
 
 _PLAUSIBLE_MS: Final = range(10**12, 4 * 10**12)
 """The years 2001 to 2096."""

@@ -11,10 +11,10 @@ from collections.abc import Sequence
 from typing import Final, NamedTuple
 from uuid import UUID
 
-from ktui._adapters.common.decoded_text import RecordPart
-from ktui._adapters.common.schema_ids import ID_HEADERS, PREFIX, schema_id
-from ktui._adapters.records.decoding.registry_client import SubjectSchemaId
-from ktui._adapters.records.decoding.schemas import SchemaKey, SchemaRegistry
+from ktui.adapters.common.decoded_text import RecordPart
+from ktui.adapters.common.schema_ids import ID_HEADERS, PREFIX, schema_id
+from ktui.adapters.records.decoding.registry_client import SubjectSchemaId
+from ktui.adapters.records.decoding.schemas import SchemaKey, SchemaRegistry
 
 Headers = Sequence[tuple[str, bytes | None]]
 

@@ -12,9 +12,9 @@ from copy import copy
 from types import NoneType
 from typing import Any, Final
 
-from ktui._adapters.common.decoded_text import TYPE_FIELD
-from ktui._adapters.common.exact_json import ExactFloat
-from ktui._adapters.records.decoding.avro import (
+from ktui.adapters.common.decoded_text import TYPE_FIELD
+from ktui.adapters.common.exact_json import ExactFloat
+from ktui.adapters.records.decoding.avro import (
     NAMED_TYPES,
     create_reader,
     is_plain_bytes,
@@ -22,16 +22,16 @@ from ktui._adapters.records.decoding.avro import (
     serialize_avro,
     type_name,
 )
-from ktui._adapters.records.decoding.avro_logical import (
+from ktui.adapters.records.decoding.avro_logical import (
     DEFAULT_KEY,
     FLOAT_LOGICAL_TYPE,
     PRIVATE_PREFIX,
     logical_type,
 )
-from ktui._adapters.records.decoding.avro_types import underlying_value
-from ktui._adapters.records.decoding.registry_client import Schema
-from ktui._adapters.records.encoding.encoder import Encode, Encoder, bytes_from_json
-from ktui._adapters.records.encoding.errors import SchemaMismatchError, field_path, type_mismatch
+from ktui.adapters.records.decoding.avro_types import underlying_value
+from ktui.adapters.records.decoding.registry_client import Schema
+from ktui.adapters.records.encoding.encoder import Encode, Encoder, bytes_from_json
+from ktui.adapters.records.encoding.errors import SchemaMismatchError, field_path, type_mismatch
 
 _BITS: Final = {"int": 31, "long": 63}
 _MAX_FLOAT: Final = 3.4028235677973366e38

@@ -7,7 +7,7 @@ import binascii
 from collections.abc import Callable
 from typing import NamedTuple
 
-from ktui._adapters.common.decoded_text import SchemaReader
+from ktui.adapters.common.decoded_text import SchemaReader
 
 Encode = Callable[[object], bytes]
 """A function that encodes JSON to a payload. It raises `SchemaMismatchError` for a field that does not match."""

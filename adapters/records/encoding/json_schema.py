@@ -17,14 +17,14 @@ from referencing import Registry, Resource
 from referencing.exceptions import NoSuchResource, Unresolvable
 from referencing.jsonschema import DRAFT7
 
-from ktui._adapters.common.decoded_text import SchemaReader
-from ktui._adapters.common.exact_json import dump_exact_json, parse_json_last_wins
-from ktui._adapters.parsing.safe_regex import matches_schema_pattern
-from ktui._adapters.records.decoding.connect_types import convert, write_logical
-from ktui._adapters.records.decoding.json_schema import connect_schema, create_json_reader
-from ktui._adapters.records.decoding.registry_client import Schema
-from ktui._adapters.records.encoding.encoder import Encoder
-from ktui._adapters.records.encoding.errors import SchemaMismatchError, field_path, type_mismatch
+from ktui.adapters.common.decoded_text import SchemaReader
+from ktui.adapters.common.exact_json import dump_exact_json, parse_json_last_wins
+from ktui.adapters.parsing.safe_regex import matches_schema_pattern
+from ktui.adapters.records.decoding.connect_types import convert, write_logical
+from ktui.adapters.records.decoding.json_schema import connect_schema, create_json_reader
+from ktui.adapters.records.decoding.registry_client import Schema
+from ktui.adapters.records.encoding.encoder import Encoder
+from ktui.adapters.records.encoding.errors import SchemaMismatchError, field_path, type_mismatch
 
 _MAX_MESSAGE_LENGTH: Final = 200
 

@@ -6,13 +6,13 @@ from collections.abc import Callable, Iterable, Iterator, Mapping
 from itertools import product
 from typing import Any
 
-from ktui._adapters.common.decoded_text import RecordPart
-from ktui._adapters.common.exact_json import parse_json, parse_json_last_wins, restore_unchanged
-from ktui._adapters.records.decoding.writer_schema import detect_writer_schema
-from ktui._adapters.records.encoding.encoder import Encode, Encoder, bytes_from_json
-from ktui._adapters.records.encoding.errors import SchemaMismatchError
-from ktui._adapters.records.record import Headers
-from ktui._frozen import frozen
+from ktui.adapters.common.decoded_text import RecordPart
+from ktui.adapters.common.exact_json import parse_json, parse_json_last_wins, restore_unchanged
+from ktui.adapters.records.decoding.writer_schema import detect_writer_schema
+from ktui.adapters.records.encoding.encoder import Encode, Encoder, bytes_from_json
+from ktui.adapters.records.encoding.errors import SchemaMismatchError
+from ktui.adapters.records.record import Headers
+from ktui.frozen import frozen
 
 
 @frozen
@@ -155,7 +155,7 @@ def _candidate_payloads(
     if reference is not None:
         payload = data[reference.start :]
         if has_path:
-            from ktui._adapters.records.decoding.protobuf import message_path
+            from ktui.adapters.records.decoding.protobuf import message_path
 
             try:
                 payload = payload if reference.message_path else payload[message_path(payload)[1] :]

@@ -7,17 +7,17 @@ from typing import Any, Final
 
 from google.protobuf import descriptor_pb2, json_format, message_factory
 
-from ktui._adapters.records.decoding.connect_types import convert, write_logical
-from ktui._adapters.records.decoding.protobuf import (
+from ktui.adapters.records.decoding.connect_types import convert, write_logical
+from ktui.adapters.records.decoding.protobuf import (
     build_file_descriptor,
     create_reader,
     find_message,
     message_names,
 )
-from ktui._adapters.records.decoding.protobuf_types import connect_schema
-from ktui._adapters.records.decoding.registry_client import Schema
-from ktui._adapters.records.encoding.encoder import Encoder
-from ktui._adapters.records.encoding.errors import SchemaMismatchError, field_path, type_mismatch
+from ktui.adapters.records.decoding.protobuf_types import connect_schema
+from ktui.adapters.records.decoding.registry_client import Schema
+from ktui.adapters.records.encoding.encoder import Encoder
+from ktui.adapters.records.encoding.errors import SchemaMismatchError, field_path, type_mismatch
 
 _REPEATED: Final = descriptor_pb2.FieldDescriptorProto.LABEL_REPEATED
 _PARSE_ERRORS: Final = (json_format.Error, ValueError, TypeError, LookupError, AttributeError)

@@ -11,13 +11,13 @@ from dataclasses import replace
 from functools import cache
 from typing import Any, Final
 
-from ktui._adapters.common.decoded_text import RecordPart
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.common.exact_json import describe_json_error, parse_json
-from ktui._adapters.common.extras import requires_extra
-from ktui._adapters.common.schema_file import SchemaFile, find_schema_file
-from ktui._adapters.common.schema_ids import ID_HEADERS, MAGIC, type_reference
-from ktui._adapters.records.decoding.registry_client import (
+from ktui.adapters.common.decoded_text import RecordPart
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.common.exact_json import describe_json_error, parse_json
+from ktui.adapters.common.extras import requires_extra
+from ktui.adapters.common.schema_file import SchemaFile, find_schema_file
+from ktui.adapters.common.schema_ids import ID_HEADERS, MAGIC, type_reference
+from ktui.adapters.records.decoding.registry_client import (
     JSON,
     PROTOBUF,
     RegistryClient,
@@ -25,13 +25,13 @@ from ktui._adapters.records.decoding.registry_client import (
     Schema,
     SubjectSchemaId,
 )
-from ktui._adapters.records.decoding.schema_files import read_schema
-from ktui._adapters.records.decoding.writer_schema import WriterSchema, guid_header
-from ktui._adapters.records.encoding.encoder import Encode, Encoder
-from ktui._adapters.records.encoding.errors import SchemaMismatchError
-from ktui._adapters.records.encoding.part_encoder import PartEncoder
-from ktui._adapters.records.record import Headers
-from ktui._frozen import frozen
+from ktui.adapters.records.decoding.schema_files import read_schema
+from ktui.adapters.records.decoding.writer_schema import WriterSchema, guid_header
+from ktui.adapters.records.encoding.encoder import Encode, Encoder
+from ktui.adapters.records.encoding.errors import SchemaMismatchError
+from ktui.adapters.records.encoding.part_encoder import PartEncoder
+from ktui.adapters.records.record import Headers
+from ktui.frozen import frozen
 
 _MODULES: Final = {"AVRO": "avro", PROTOBUF: "protobuf", JSON: "json_schema"}
 
@@ -241,7 +241,7 @@ def create_encoder(schema: Schema, what: str) -> Encoder:
     if schema.kind not in _MODULES:
         raise ConfigError(f"{what}: unsupported schema type {schema.kind}")
     try:
-        module = importlib.import_module(f"ktui._adapters.records.encoding.{_MODULES[schema.kind]}")
+        module = importlib.import_module(f"ktui.adapters.records.encoding.{_MODULES[schema.kind]}")
     except ImportError:
         raise ConfigError(f"{what}: encoding {schema.kind} {requires_extra('registry')}") from None
     try:

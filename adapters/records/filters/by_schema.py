@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from dataclasses import field, replace
 from typing import Final
 
-from ktui._adapters.records.filters.conditions import (
+from ktui.adapters.records.filters.conditions import (
     AllOf,
     AnyContains,
     AnyOf,
@@ -26,8 +26,8 @@ from ktui._adapters.records.filters.conditions import (
     ValueIs,
     ValueMatches,
 )
-from ktui._adapters.records.keys import is_text_key
-from ktui._frozen import frozen
+from ktui.adapters.records.keys import is_text_key
+from ktui.frozen import frozen
 
 
 @frozen

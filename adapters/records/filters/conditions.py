@@ -12,17 +12,17 @@ from dataclasses import field
 from functools import lru_cache
 from typing import ClassVar, Final, NamedTuple, Protocol
 
-from ktui._adapters.common.decoded_text import DecodedText, TextForm
-from ktui._adapters.parsing.json_fields import ABSENT, Expression, try_parse_json
-from ktui._adapters.parsing.safe_regex import safe_search
-from ktui._adapters.records.decoding.binary_keys import in_hex, is_undecoded
-from ktui._adapters.records.filters.needles import encode_length, regex_needles
-from ktui._adapters.records.filters.notation import uses_byte_notation, whole_number_pattern
-from ktui._adapters.records.filters.traces import extract_traces, is_same_trace_id
-from ktui._adapters.records.filters.typed_key import TypedKey, displayed_spellings
-from ktui._adapters.records.key_values import parse_key
-from ktui._adapters.records.keys import KeyFormat
-from ktui._frozen import frozen
+from ktui.adapters.common.decoded_text import DecodedText, TextForm
+from ktui.adapters.parsing.json_fields import ABSENT, Expression, try_parse_json
+from ktui.adapters.parsing.safe_regex import safe_search
+from ktui.adapters.records.decoding.binary_keys import in_hex, is_undecoded
+from ktui.adapters.records.filters.needles import encode_length, regex_needles
+from ktui.adapters.records.filters.notation import uses_byte_notation, whole_number_pattern
+from ktui.adapters.records.filters.traces import extract_traces, is_same_trace_id
+from ktui.adapters.records.filters.typed_key import TypedKey, displayed_spellings
+from ktui.adapters.records.key_values import parse_key
+from ktui.adapters.records.keys import KeyFormat
+from ktui.frozen import frozen
 
 ReadJson = Callable[[bytes | None, Sequence[tuple[str, bytes | None]]], object]
 """A function that returns the parsed JSON of a value, given the record's headers, or ABSENT. It may raise

@@ -8,16 +8,16 @@ from dataclasses import dataclass, field, replace
 from functools import cached_property, partial
 from typing import Final, Protocol
 
-from ktui._adapters.common import daemon_thread
-from ktui._adapters.parsing.json_fields import EvaluationPendingError
-from ktui._adapters.parsing.safe_regex import RegexTimeoutError
-from ktui._adapters.records.filters.by_schema import (
+from ktui.adapters.common import daemon_thread
+from ktui.adapters.parsing.json_fields import EvaluationPendingError
+from ktui.adapters.parsing.safe_regex import RegexTimeoutError
+from ktui.adapters.records.filters.by_schema import (
     NO_TEXT_DECODERS,
     TextDecoders,
     apply_decoders,
     leaf_conditions,
 )
-from ktui._adapters.records.filters.conditions import (
+from ktui.adapters.records.filters.conditions import (
     KEY_CONDITIONS,
     AnyOf,
     Condition,
@@ -29,7 +29,7 @@ from ktui._adapters.records.filters.conditions import (
     ReadJson,
     RecordContents,
 )
-from ktui._adapters.records.record import Record
+from ktui.adapters.records.record import Record
 
 _MAX_ALTERNATIVES: Final = 8
 """The maximum number of needle sets to search for. With more, testing each record is just as fast."""

@@ -7,11 +7,11 @@ from collections.abc import Iterable, Iterator
 from itertools import pairwise
 from typing import Final
 
-from ktui._adapters.parsing.json_fields import FieldComparison, FieldRegexMatch
-from ktui._adapters.records.filters import conditions as c
-from ktui._adapters.records.filters.filter import Filter
-from ktui._adapters.records.filters.wider import partial_key_filter
-from ktui._adapters.records.keys import KeyFormat
+from ktui.adapters.parsing.json_fields import FieldComparison, FieldRegexMatch
+from ktui.adapters.records.filters import conditions as c
+from ktui.adapters.records.filters.filter import Filter
+from ktui.adapters.records.filters.wider import partial_key_filter
+from ktui.adapters.records.keys import KeyFormat
 
 _COLON: Final = re.compile(r"([A-Za-z_][\w.-]*):(?!\\?/\\?/)(\S*)")
 _VERBS: Final = frozenset(("is", "equals", "contains", "like", "between", "exists", "in"))

@@ -7,7 +7,7 @@ import re
 from functools import cache
 from typing import Any, Final
 
-from ktui._adapters.records.filters.regex_literal import required_literal
+from ktui.adapters.records.filters.regex_literal import required_literal
 
 _MIN_GLIBC_VERSION: Final = (2, 28)
 _MIN_NATIVE_BYTES: Final = 1 << 14

@@ -34,12 +34,12 @@ import re
 from datetime import UTC, tzinfo
 from typing import Final
 
-from ktui._adapters.records.filters import conditions as c
-from ktui._adapters.records.filters.filter import MATCH_ALL, Filter
-from ktui._adapters.records.filters.key_words import is_comparison, key_filter_for
-from ktui._adapters.records.filters.operands import compile_regex, parse_partition_list
-from ktui._adapters.records.filters.scanner import FilterScanner
-from ktui._adapters.records.filters.terms import TermEnd, TimeContext, parse_term
+from ktui.adapters.records.filters import conditions as c
+from ktui.adapters.records.filters.filter import MATCH_ALL, Filter
+from ktui.adapters.records.filters.key_words import is_comparison, key_filter_for
+from ktui.adapters.records.filters.operands import compile_regex, parse_partition_list
+from ktui.adapters.records.filters.scanner import FilterScanner
+from ktui.adapters.records.filters.terms import TermEnd, TimeContext, parse_term
 
 __all__ = ["compile_regex", "parse_filter", "parse_partition_list"]
 

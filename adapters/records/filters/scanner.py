@@ -6,8 +6,8 @@ import json
 import re
 from typing import Final, NamedTuple, NoReturn
 
-from ktui._adapters.parsing.json_field_syntax import QUOTED
-from ktui._adapters.records.key_values import WINDOW_SUFFIX
+from ktui.adapters.parsing.json_field_syntax import QUOTED
+from ktui.adapters.records.key_values import WINDOW_SUFFIX
 
 _OPERATOR_PATTERN: Final = r"==|=~|!=|!~|<>|<=|>=|\^=|\*=|=|<|>|~"
 OPERATOR: Final = re.compile(_OPERATOR_PATTERN)

@@ -13,7 +13,7 @@ from datetime import tzinfo
 from enum import Enum, auto
 from typing import Final, NamedTuple
 
-from ktui._adapters.parsing.json_field_syntax import (
+from ktui.adapters.parsing.json_field_syntax import (
     NAME,
     QUOTED,
     parse_bare_literal,
@@ -21,21 +21,21 @@ from ktui._adapters.parsing.json_field_syntax import (
     unquote,
     unquote_json,
 )
-from ktui._adapters.parsing.json_fields import (
+from ktui.adapters.parsing.json_fields import (
     FieldComparison,
     FieldExists,
     FieldPath,
     FieldRegexMatch,
     RecursiveStep,
 )
-from ktui._adapters.records.filters import conditions as c
-from ktui._adapters.records.filters.filter import Filter
-from ktui._adapters.records.filters.needles import regex_needles
-from ktui._adapters.records.filters.operands import compile_regex, parse_partition_list
-from ktui._adapters.records.filters.scanner import OPERATOR_FOLLOWS, FilterScanner, Operand
-from ktui._adapters.records.filters.traces import parse_trace_id, trace_id_encodings
-from ktui._adapters.records.keys import KeyFormat, key_bytes
-from ktui._adapters.records.timestamps import parse_record_time_ms
+from ktui.adapters.records.filters import conditions as c
+from ktui.adapters.records.filters.filter import Filter
+from ktui.adapters.records.filters.needles import regex_needles
+from ktui.adapters.records.filters.operands import compile_regex, parse_partition_list
+from ktui.adapters.records.filters.scanner import OPERATOR_FOLLOWS, FilterScanner, Operand
+from ktui.adapters.records.filters.traces import parse_trace_id, trace_id_encodings
+from ktui.adapters.records.keys import KeyFormat, key_bytes
+from ktui.adapters.records.timestamps import parse_record_time_ms
 
 _REQUIRED_ESCAPES: Final = {'"': '\\"', "\\": r"\\", "\n": r"\n", "\r": r"\r", "\t": r"\t"}
 _HTML_CHARACTERS: Final = "<>&='"

@@ -10,13 +10,13 @@ from enum import IntEnum
 from typing import Final
 from uuid import UUID
 
-from ktui._adapters.common.decoded_text import DecodedText, TextForm
-from ktui._adapters.common.exact_json import dump_exact_json
-from ktui._adapters.records.decoding.binary_keys import unescape
-from ktui._adapters.records.decoding.connect_json import unwrap_envelope
-from ktui._adapters.records.decoding.stray_bytes import is_binary_key
-from ktui._adapters.records.decoding.windows import split_window
-from ktui._adapters.records.key_values import (
+from ktui.adapters.common.decoded_text import DecodedText, TextForm
+from ktui.adapters.common.exact_json import dump_exact_json
+from ktui.adapters.records.decoding.binary_keys import unescape
+from ktui.adapters.records.decoding.connect_json import unwrap_envelope
+from ktui.adapters.records.decoding.stray_bytes import is_binary_key
+from ktui.adapters.records.decoding.windows import split_window
+from ktui.adapters.records.key_values import (
     WINDOW_SUFFIX,
     bare,
     has_type_of,
@@ -27,7 +27,7 @@ from ktui._adapters.records.key_values import (
     text_needle,
     with_decimals,
 )
-from ktui._adapters.records.keys import KeyFormat, key_bytes
+from ktui.adapters.records.keys import KeyFormat, key_bytes
 
 _BINARY_FORMS: Final = (TextForm.INT32, TextForm.INT64, TextForm.FLOAT32, TextForm.FLOAT64, TextForm.HEX)
 _PRINTED: Final = re.compile(rf'(?:([A-Za-z_]\w*) (?=[{{"]))?(.*?)({WINDOW_SUFFIX})?', re.DOTALL)

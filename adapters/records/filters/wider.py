@@ -5,11 +5,11 @@ from __future__ import annotations
 import re
 from typing import Final, NamedTuple
 
-from ktui._adapters.records.filters import conditions as c
-from ktui._adapters.records.filters.by_schema import leaf_conditions
-from ktui._adapters.records.filters.filter import Filter
-from ktui._adapters.records.filters.key_words import quote
-from ktui._adapters.records.keys import KeyFormat
+from ktui.adapters.records.filters import conditions as c
+from ktui.adapters.records.filters.by_schema import leaf_conditions
+from ktui.adapters.records.filters.filter import Filter
+from ktui.adapters.records.filters.key_words import quote
+from ktui.adapters.records.keys import KeyFormat
 
 _PLAIN_OPERAND: Final = re.compile(r"(?:\(\?i\))?[\w.:/@*^-]+")
 _SIMPLE_SEARCH: Final = re.compile(r"""(?:(key|value)[*^]=)?(?:([\w.:/@*-]+)|"([^"\\]+)")""")

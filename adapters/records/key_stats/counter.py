@@ -8,7 +8,7 @@ from hashlib import blake2b
 from operator import attrgetter
 from typing import Final
 
-from ktui._adapters.records.record import Record
+from ktui.adapters.records.record import Record
 
 _MAX_KEPT_BYTES: Final = 12 << 20
 """Enough for about 30,000 short keys."""

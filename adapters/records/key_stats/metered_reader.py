@@ -6,11 +6,11 @@ from dataclasses import dataclass
 from math import inf
 from typing import Final, NamedTuple
 
-from ktui._adapters.client.client import KafkaClient
-from ktui._adapters.client.reader import PartitionReader, RecordSet
-from ktui._adapters.client.types import TopicDescription
-from ktui._adapters.cluster.topics import Topic
-from ktui._adapters.records.key_stats.stretches import Stretch
+from ktui.adapters.client.client import KafkaClient
+from ktui.adapters.client.reader import PartitionReader, RecordSet
+from ktui.adapters.client.types import TopicDescription
+from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.records.key_stats.stretches import Stretch
 
 MIN_FETCH_BYTES: Final = 1 << 15
 MAX_FETCH_BYTES: Final = 1 << 20

@@ -7,8 +7,8 @@ from dataclasses import field
 from enum import StrEnum
 from typing import Final, NamedTuple
 
-from ktui._adapters.records.record import Record
-from ktui._frozen import frozen
+from ktui.adapters.records.record import Record
+from ktui.frozen import frozen
 
 MAX_TOP_KEYS: Final = 1_000
 MIN_COVERAGE: Final = 0.9

@@ -10,14 +10,14 @@ from contextlib import suppress
 from dataclasses import replace
 from typing import Final
 
-from ktui._adapters.client.client import KafkaClient, LinkPool
-from ktui._adapters.client.leaders import LeaderMap
-from ktui._adapters.client.protocol.error_codes import ThrottledError
-from ktui._adapters.client.protocol.topic_settings import topic_settings
-from ktui._adapters.client.reader import OffsetOutOfRangeError
-from ktui._adapters.client.types import TopicDescription
-from ktui._adapters.cluster.topics import UNKNOWN_SETTINGS, Topic
-from ktui._adapters.common.errors import (
+from ktui.adapters.client.client import KafkaClient, LinkPool
+from ktui.adapters.client.leaders import LeaderMap
+from ktui.adapters.client.protocol.error_codes import ThrottledError
+from ktui.adapters.client.protocol.topic_settings import topic_settings
+from ktui.adapters.client.reader import OffsetOutOfRangeError
+from ktui.adapters.client.types import TopicDescription
+from ktui.adapters.cluster.topics import UNKNOWN_SETTINGS, Topic
+from ktui.adapters.common.errors import (
     AdapterError,
     AuthorizationError,
     ConnectError,
@@ -25,18 +25,18 @@ from ktui._adapters.common.errors import (
     NoResponseError,
     ProtocolError,
 )
-from ktui._adapters.records.key_stats.metered_reader import (
+from ktui.adapters.records.key_stats.metered_reader import (
     MAX_FETCH_BYTES,
     MIN_FETCH_BYTES,
     MeteredReader,
     OutOfBytesError,
 )
-from ktui._adapters.records.key_stats.model import KeyStats, SampleLimit, SampleLimits
-from ktui._adapters.records.key_stats.skew import with_skew
-from ktui._adapters.records.key_stats.stretches import Stretch, plan_stretches
-from ktui._adapters.records.key_stats.tally import Tally
-from ktui._adapters.records.key_stats.write_window import WINDOWS_S, WriteWindow, find_write_window
-from ktui._adapters.records.reading.record_stream import RecordStream
+from ktui.adapters.records.key_stats.model import KeyStats, SampleLimit, SampleLimits
+from ktui.adapters.records.key_stats.skew import with_skew
+from ktui.adapters.records.key_stats.stretches import Stretch, plan_stretches
+from ktui.adapters.records.key_stats.tally import Tally
+from ktui.adapters.records.key_stats.write_window import WINDOWS_S, WriteWindow, find_write_window
+from ktui.adapters.records.reading.record_stream import RecordStream
 
 Progress = Callable[[int, int], None]
 """A function that receives the number of offsets scanned so far, and the number planned."""

@@ -6,9 +6,9 @@ from dataclasses import replace
 from math import ceil
 from typing import Final, NamedTuple
 
-from ktui._adapters.records.key_stats.model import MIN_COVERAGE, KeyStats, Skew, SkewCause
-from ktui._adapters.records.key_stats.tally import PartitionEstimate, Tally
-from ktui._adapters.records.key_stats.write_window import MIN_RECORDS_PER_PARTITION, WriteWindow
+from ktui.adapters.records.key_stats.model import MIN_COVERAGE, KeyStats, Skew, SkewCause
+from ktui.adapters.records.key_stats.tally import PartitionEstimate, Tally
+from ktui.adapters.records.key_stats.write_window import MIN_RECORDS_PER_PARTITION, WriteWindow
 
 MIN_SKEW: Final = 2.0
 """The skew from which a cause is sought. Chance alone rarely reaches it with ten keys per partition."""

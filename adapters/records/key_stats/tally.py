@@ -9,10 +9,10 @@ from heapq import nlargest
 from itertools import accumulate
 from typing import Final, NamedTuple
 
-from ktui._adapters.records.key_stats.counter import DistinctCounter, KeyCount, KeyCounter
-from ktui._adapters.records.key_stats.model import MAX_TOP_KEYS, KeyShare, KeyStats, Percentiles
-from ktui._adapters.records.key_stats.stretches import Stretch
-from ktui._adapters.records.record import Record
+from ktui.adapters.records.key_stats.counter import DistinctCounter, KeyCount, KeyCounter
+from ktui.adapters.records.key_stats.model import MAX_TOP_KEYS, KeyShare, KeyStats, Percentiles
+from ktui.adapters.records.key_stats.stretches import Stretch
+from ktui.adapters.records.record import Record
 
 _SIGNIFICANT_DIGITS: Final = 3
 _SHARE_DECIMALS: Final = 12

@@ -7,10 +7,10 @@ from collections.abc import Awaitable, Callable, Mapping, Sequence
 from functools import partial
 from typing import Final, NamedTuple
 
-from ktui._adapters.client.reader import PartitionReader, ReadableRange
-from ktui._adapters.client.time_lookup.lookup import TimeLookup
-from ktui._adapters.client.types import OffsetAndTimestamp
-from ktui._adapters.common.errors import AdapterError
+from ktui.adapters.client.reader import PartitionReader, ReadableRange
+from ktui.adapters.client.time_lookup.lookup import TimeLookup
+from ktui.adapters.client.types import OffsetAndTimestamp
+from ktui.adapters.common.errors import AdapterError
 
 WINDOWS_S: Final = (3_600.0, 86_400.0, 7 * 86_400.0)
 MIN_RECORDS_PER_PARTITION: Final = 100

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from typing import Final
 
-from ktui._adapters.common.data_formats import DataFormat
-from ktui._adapters.common.decoded_text import DecodedText, RecordPart, TextForm
-from ktui._adapters.records.decoding.connect_json import unwrap_envelope
-from ktui._adapters.records.decoding.formats import foreign_framing, read_format
+from ktui.adapters.common.data_formats import DataFormat
+from ktui.adapters.common.decoded_text import DecodedText, RecordPart, TextForm
+from ktui.adapters.records.decoding.connect_json import unwrap_envelope
+from ktui.adapters.records.decoding.formats import foreign_framing, read_format
 
 _DESCRIPTIONS: Final = {
     TextForm.INT32: "32-bit integers",

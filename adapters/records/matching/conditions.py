@@ -7,18 +7,18 @@ from dataclasses import replace
 from functools import partial
 from typing import Final
 
-from ktui._adapters.common.data_formats import DataFormat
-from ktui._adapters.common.decoded_text import DecodedText, TextForm
-from ktui._adapters.parsing.json_fields import ABSENT, try_parse_json
-from ktui._adapters.records.decoding.connect_json import unwrap_envelope
-from ktui._adapters.records.decoding.formats import as_json, is_text, read_scalar
-from ktui._adapters.records.decoding.plain import read_plain
-from ktui._adapters.records.decoding.stray_bytes import has_stray_bytes, repair_json
-from ktui._adapters.records.filters import conditions as c
-from ktui._adapters.records.keys import KeyFormat
-from ktui._adapters.records.matching.fields import FieldTest
-from ktui._adapters.records.matching.key_test import KeyTest
-from ktui._adapters.records.matching.part_reader import PartReader
+from ktui.adapters.common.data_formats import DataFormat
+from ktui.adapters.common.decoded_text import DecodedText, TextForm
+from ktui.adapters.parsing.json_fields import ABSENT, try_parse_json
+from ktui.adapters.records.decoding.connect_json import unwrap_envelope
+from ktui.adapters.records.decoding.formats import as_json, is_text, read_scalar
+from ktui.adapters.records.decoding.plain import read_plain
+from ktui.adapters.records.decoding.stray_bytes import has_stray_bytes, repair_json
+from ktui.adapters.records.filters import conditions as c
+from ktui.adapters.records.keys import KeyFormat
+from ktui.adapters.records.matching.fields import FieldTest
+from ktui.adapters.records.matching.key_test import KeyTest
+from ktui.adapters.records.matching.part_reader import PartReader
 
 _SCALAR_TEXT: Final = re.compile(rb"[-+.0-9a-f]+")
 """Part of a number or a UUID."""

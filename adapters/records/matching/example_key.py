@@ -6,18 +6,18 @@ import re
 from collections.abc import Callable
 from typing import Final
 
-from ktui._adapters.common.decoded_text import DecodedText, RecordPart, TextForm
-from ktui._adapters.common.masking import MASK
-from ktui._adapters.parsing.json_fields import FieldPath
-from ktui._adapters.records.decoding.binary_keys import is_undecoded, read_binary
-from ktui._adapters.records.decoding.decoder import Decoder
-from ktui._adapters.records.decoding.stray_bytes import is_binary_key
-from ktui._adapters.records.filters.conditions import KeyContains, KeyMatches, KeyStarts, PartialRecord
-from ktui._adapters.records.key_values import has_type_of, key_value, selects
-from ktui._adapters.records.matching.fields import format_path
-from ktui._adapters.records.matching.key_test import KeyTest
-from ktui._adapters.records.matching.matched_keys import MAX_COUNTED
-from ktui._adapters.records.record import Record, TimestampType
+from ktui.adapters.common.decoded_text import DecodedText, RecordPart, TextForm
+from ktui.adapters.common.masking import MASK
+from ktui.adapters.parsing.json_fields import FieldPath
+from ktui.adapters.records.decoding.binary_keys import is_undecoded, read_binary
+from ktui.adapters.records.decoding.decoder import Decoder
+from ktui.adapters.records.decoding.stray_bytes import is_binary_key
+from ktui.adapters.records.filters.conditions import KeyContains, KeyMatches, KeyStarts, PartialRecord
+from ktui.adapters.records.key_values import has_type_of, key_value, selects
+from ktui.adapters.records.matching.fields import format_path
+from ktui.adapters.records.matching.key_test import KeyTest
+from ktui.adapters.records.matching.matched_keys import MAX_COUNTED
+from ktui.adapters.records.record import Record, TimestampType
 
 EXAMPLE: Final = "A stored key looks like this: "
 """The start of the hint after a certain miss, which is not a warning."""

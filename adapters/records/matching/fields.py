@@ -8,9 +8,9 @@ from difflib import get_close_matches
 from itertools import islice
 from typing import Final
 
-from ktui._adapters.common.decoded_text import TYPE_FIELD, DecodedText
-from ktui._adapters.common.formats import counted
-from ktui._adapters.parsing.json_fields import (
+from ktui.adapters.common.decoded_text import TYPE_FIELD, DecodedText
+from ktui.adapters.common.formats import counted
+from ktui.adapters.parsing.json_fields import (
     ABSENT,
     Expression,
     FieldComparison,

@@ -6,13 +6,13 @@ import re
 from functools import cached_property
 from typing import Final
 
-from ktui._adapters.common.data_formats import DataFormat
-from ktui._adapters.common.decoded_text import DecodedText, TextForm
-from ktui._adapters.records.decoding.formats import is_text
-from ktui._adapters.records.decoding.windows import split_window
-from ktui._adapters.records.filters import conditions as c
-from ktui._adapters.records.filters.notation import is_hash
-from ktui._adapters.records.keys import KeyFormat
+from ktui.adapters.common.data_formats import DataFormat
+from ktui.adapters.common.decoded_text import DecodedText, TextForm
+from ktui.adapters.records.decoding.formats import is_text
+from ktui.adapters.records.decoding.windows import split_window
+from ktui.adapters.records.filters import conditions as c
+from ktui.adapters.records.filters.notation import is_hash
+from ktui.adapters.records.keys import KeyFormat
 
 MIN_RARE_DIGITS: Final = 6
 """Fewer digits than this occur in a topic's binary keys by chance."""

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from typing import Final
 
-from ktui._adapters.common.decoded_text import DecodedText, TextForm
-from ktui._adapters.common.schema_ids import PREFIX, has_schema_prefix
-from ktui._adapters.records.decoding.binary_keys import SCALAR_SIZES, is_undecoded
-from ktui._adapters.records.decoding.windows import split_window
+from ktui.adapters.common.decoded_text import DecodedText, TextForm
+from ktui.adapters.common.schema_ids import PREFIX, has_schema_prefix
+from ktui.adapters.records.decoding.binary_keys import SCALAR_SIZES, is_undecoded
+from ktui.adapters.records.decoding.windows import split_window
 
 _MAX_REMEMBERED: Final = 1_000
 

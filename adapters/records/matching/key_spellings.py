@@ -5,8 +5,8 @@ from __future__ import annotations
 import re
 from typing import Final
 
-from ktui._adapters.common.decoded_text import TextForm
-from ktui._adapters.records.filters.typed_key import TypedKey, spellings
+from ktui.adapters.common.decoded_text import TextForm
+from ktui.adapters.records.filters.typed_key import TypedKey, spellings
 
 __all__ = ["SEARCHABLE_FORMS", "TypedKey", "json_layout", "spellings"]
 

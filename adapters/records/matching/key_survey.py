@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections import Counter
 from typing import Final
 
-from ktui._adapters.common.data_formats import DataFormat
-from ktui._adapters.common.decoded_text import RecordPart, TextForm
-from ktui._adapters.common.schema_ids import has_schema_prefix
-from ktui._adapters.records.decoding.formats import is_text, needs_format
-from ktui._adapters.records.matching.advice import describe_data, describe_form, detect
-from ktui._adapters.records.matching.key_spellings import TypedKey, json_layout
+from ktui.adapters.common.data_formats import DataFormat
+from ktui.adapters.common.decoded_text import RecordPart, TextForm
+from ktui.adapters.common.schema_ids import has_schema_prefix
+from ktui.adapters.records.decoding.formats import is_text, needs_format
+from ktui.adapters.records.matching.advice import describe_data, describe_form, detect
+from ktui.adapters.records.matching.key_spellings import TypedKey, json_layout
 
 _MAX_DETECTED: Final = 500
 

@@ -7,25 +7,25 @@ from collections.abc import Collection, Sequence
 from itertools import repeat
 from typing import Final
 
-from ktui._adapters.common.data_formats import DataFormat
-from ktui._adapters.common.decoded_text import DecodedText, RecordPart, TextForm
-from ktui._adapters.common.schema_ids import ID_HEADERS, PREFIX, has_schema_prefix
-from ktui._adapters.records.decoding.connect_types import LOGICAL_NAME
-from ktui._adapters.records.decoding.formats import is_text
-from ktui._adapters.records.decoding.stray_bytes import is_binary_key
-from ktui._adapters.records.filters import conditions as c
-from ktui._adapters.records.filters.needles import find_last
-from ktui._adapters.records.filters.notation import uses_byte_notation, whole_number_pattern
-from ktui._adapters.records.filters.typed_key import Closeness
-from ktui._adapters.records.key_values import as_number, text_needle
-from ktui._adapters.records.keys import KeyFormat
-from ktui._adapters.records.matching.hex_digits import MIN_RARE_DIGITS, HexDigits
-from ktui._adapters.records.matching.key_field import KeyFieldTest
-from ktui._adapters.records.matching.key_shortcuts import KeyShortcuts
-from ktui._adapters.records.matching.key_spellings import SEARCHABLE_FORMS, TypedKey
-from ktui._adapters.records.matching.matched_keys import MatchedKeys
-from ktui._adapters.records.matching.part_reader import PartReader
-from ktui._adapters.records.matching.wrapped_keys import WrappedKey, may_be_wrapper
+from ktui.adapters.common.data_formats import DataFormat
+from ktui.adapters.common.decoded_text import DecodedText, RecordPart, TextForm
+from ktui.adapters.common.schema_ids import ID_HEADERS, PREFIX, has_schema_prefix
+from ktui.adapters.records.decoding.connect_types import LOGICAL_NAME
+from ktui.adapters.records.decoding.formats import is_text
+from ktui.adapters.records.decoding.stray_bytes import is_binary_key
+from ktui.adapters.records.filters import conditions as c
+from ktui.adapters.records.filters.needles import find_last
+from ktui.adapters.records.filters.notation import uses_byte_notation, whole_number_pattern
+from ktui.adapters.records.filters.typed_key import Closeness
+from ktui.adapters.records.key_values import as_number, text_needle
+from ktui.adapters.records.keys import KeyFormat
+from ktui.adapters.records.matching.hex_digits import MIN_RARE_DIGITS, HexDigits
+from ktui.adapters.records.matching.key_field import KeyFieldTest
+from ktui.adapters.records.matching.key_shortcuts import KeyShortcuts
+from ktui.adapters.records.matching.key_spellings import SEARCHABLE_FORMS, TypedKey
+from ktui.adapters.records.matching.matched_keys import MatchedKeys
+from ktui.adapters.records.matching.part_reader import PartReader
+from ktui.adapters.records.matching.wrapped_keys import WrappedKey, may_be_wrapper
 
 _TEXT_FORMS: Final = frozenset((TextForm.TEXT, TextForm.JSON))
 _INTEGER_FORMS: Final = frozenset((TextForm.INT32, TextForm.INT64))

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
-from ktui._adapters.common.decoded_text import DecodedText, RecordPart
-from ktui._adapters.records.filters.conditions import RecordContents
-from ktui._adapters.records.record import Headers
+from ktui.adapters.common.decoded_text import DecodedText, RecordPart
+from ktui.adapters.records.filters.conditions import RecordContents
+from ktui.adapters.records.record import Headers
 
 
 class MaskedRecord:

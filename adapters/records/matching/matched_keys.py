@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from typing import Final
 
-from ktui._adapters.records.filters.conditions import PartialRecord, RecordContents
-from ktui._adapters.records.filters.typed_key import Closeness
+from ktui.adapters.records.filters.conditions import PartialRecord, RecordContents
+from ktui.adapters.records.filters.typed_key import Closeness
 
 MAX_COUNTED: Final = 1_000
 

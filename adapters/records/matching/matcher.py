@@ -9,38 +9,38 @@ from functools import partial
 from operator import attrgetter
 from typing import Final
 
-from ktui._adapters.client.batches.compiled_reader import (
+from ktui.adapters.client.batches.compiled_reader import (
     first_key_and_value,
     has_key_schema_header,
     has_schema_keys_in,
     has_schema_values_in,
     plain_key_pattern,
 )
-from ktui._adapters.common.data_formats import AUTO_FORMATS, DataFormat, RecordFormats
-from ktui._adapters.common.decoded_text import RecordPart, TextForm
-from ktui._adapters.common.errors import AdapterError
-from ktui._adapters.common.formats import counted
-from ktui._adapters.parsing.json_fields import EvaluationPendingError
-from ktui._adapters.records.decoding.command_reader import CommandReader
-from ktui._adapters.records.decoding.decoder import Decoder
-from ktui._adapters.records.decoding.formats import read_scalar
-from ktui._adapters.records.filters.by_schema import TextDecoders, leaf_conditions
-from ktui._adapters.records.filters.conditions import KeyIs, RecordContents, unwrap
-from ktui._adapters.records.filters.filter import Filter
-from ktui._adapters.records.filters.key_words import key_filter_for
-from ktui._adapters.records.filters.needles import find_last
-from ktui._adapters.records.keys import KeyFormat
-from ktui._adapters.records.matching.conditions import ConditionRewriter
-from ktui._adapters.records.matching.example_key import (
+from ktui.adapters.common.data_formats import AUTO_FORMATS, DataFormat, RecordFormats
+from ktui.adapters.common.decoded_text import RecordPart, TextForm
+from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.common.formats import counted
+from ktui.adapters.parsing.json_fields import EvaluationPendingError
+from ktui.adapters.records.decoding.command_reader import CommandReader
+from ktui.adapters.records.decoding.decoder import Decoder
+from ktui.adapters.records.decoding.formats import read_scalar
+from ktui.adapters.records.filters.by_schema import TextDecoders, leaf_conditions
+from ktui.adapters.records.filters.conditions import KeyIs, RecordContents, unwrap
+from ktui.adapters.records.filters.filter import Filter
+from ktui.adapters.records.filters.key_words import key_filter_for
+from ktui.adapters.records.filters.needles import find_last
+from ktui.adapters.records.keys import KeyFormat
+from ktui.adapters.records.matching.conditions import ConditionRewriter
+from ktui.adapters.records.matching.example_key import (
     describe_digits,
     describe_example,
     describe_matches,
     describe_suspect,
 )
-from ktui._adapters.records.matching.key_spellings import TypedKey
-from ktui._adapters.records.matching.key_survey import KeySurvey
-from ktui._adapters.records.matching.key_test import KeyTest, key_shape
-from ktui._adapters.records.matching.part_reader import PartReader
+from ktui.adapters.records.matching.key_spellings import TypedKey
+from ktui.adapters.records.matching.key_survey import KeySurvey
+from ktui.adapters.records.matching.key_test import KeyTest, key_shape
+from ktui.adapters.records.matching.part_reader import PartReader
 
 _SURVEYED_BATCHES: Final = 50
 _DECODED_FIRST: Final = 1_000

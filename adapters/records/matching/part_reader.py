@@ -9,23 +9,23 @@ from functools import partial
 from operator import attrgetter
 from typing import Final
 
-from ktui._adapters.common.data_formats import DataFormat, RecordFormats
-from ktui._adapters.common.decoded_text import DecodedText, RecordPart, TextForm
-from ktui._adapters.common.exact_json import dump_exact_json, parse_json_last_wins
-from ktui._adapters.common.schema_ids import ID_HEADERS, has_schema_prefix
-from ktui._adapters.records.decoding.command_reader import CommandReader
-from ktui._adapters.records.decoding.connect_json import unwrap_envelope
-from ktui._adapters.records.decoding.connect_types import LOGICAL_NAME
-from ktui._adapters.records.decoding.decoder import Decoder
-from ktui._adapters.records.decoding.format_sample import NO_SAMPLE, FormatSample
-from ktui._adapters.records.decoding.formats import foreign_framing, is_text, needs_format, read_format
-from ktui._adapters.records.decoding.internal_json import may_have_internal_records, read_internal_record
-from ktui._adapters.records.decoding.plain import decode_text
-from ktui._adapters.records.decoding.stray_bytes import has_stray_bytes
-from ktui._adapters.records.filters.conditions import ReadText, RecordContents
-from ktui._adapters.records.matching.advice import describe_data, suggest_format
-from ktui._adapters.records.matching.masked_record import MaskedRecord
-from ktui._adapters.records.record import Record, TimestampType
+from ktui.adapters.common.data_formats import DataFormat, RecordFormats
+from ktui.adapters.common.decoded_text import DecodedText, RecordPart, TextForm
+from ktui.adapters.common.exact_json import dump_exact_json, parse_json_last_wins
+from ktui.adapters.common.schema_ids import ID_HEADERS, has_schema_prefix
+from ktui.adapters.records.decoding.command_reader import CommandReader
+from ktui.adapters.records.decoding.connect_json import unwrap_envelope
+from ktui.adapters.records.decoding.connect_types import LOGICAL_NAME
+from ktui.adapters.records.decoding.decoder import Decoder
+from ktui.adapters.records.decoding.format_sample import NO_SAMPLE, FormatSample
+from ktui.adapters.records.decoding.formats import foreign_framing, is_text, needs_format, read_format
+from ktui.adapters.records.decoding.internal_json import may_have_internal_records, read_internal_record
+from ktui.adapters.records.decoding.plain import decode_text
+from ktui.adapters.records.decoding.stray_bytes import has_stray_bytes
+from ktui.adapters.records.filters.conditions import ReadText, RecordContents
+from ktui.adapters.records.matching.advice import describe_data, suggest_format
+from ktui.adapters.records.matching.masked_record import MaskedRecord
+from ktui.adapters.records.record import Record, TimestampType
 
 KEYS_AS_BYTES: Final = (
     "Some keys use a schema and were compared as bytes. Use --schema-registry to decode them."

@@ -6,13 +6,13 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 from typing import Any, Final
 
-from ktui._adapters.common.decoded_text import DecodedText, RecordPart, TextForm
-from ktui._adapters.common.masking import MASK
-from ktui._adapters.records.decoding.internal_json import read_internal_record
-from ktui._adapters.records.filters import conditions as c
-from ktui._adapters.records.matching.masked_record import MaskedRecord
-from ktui._adapters.records.matching.matcher import DisplayMatcher
-from ktui._adapters.records.record import Record, TimestampType
+from ktui.adapters.common.decoded_text import DecodedText, RecordPart, TextForm
+from ktui.adapters.common.masking import MASK
+from ktui.adapters.records.decoding.internal_json import read_internal_record
+from ktui.adapters.records.filters import conditions as c
+from ktui.adapters.records.matching.masked_record import MaskedRecord
+from ktui.adapters.records.matching.matcher import DisplayMatcher
+from ktui.adapters.records.record import Record, TimestampType
 
 MASKED_HINT: Final = f"The web view searches masked data as {MASK}, so it cannot find a masked value."
 

@@ -6,12 +6,12 @@ import re
 from functools import cached_property
 from typing import Final
 
-from ktui._adapters.client.protocol.primitive_types import uvarint_bytes
-from ktui._adapters.common.decoded_text import DecodedText, TextForm
-from ktui._adapters.records.decoding.stray_bytes import is_binary_key
-from ktui._adapters.records.decoding.windows import split_window
-from ktui._adapters.records.filters.typed_key import TypedKey
-from ktui._adapters.records.key_values import as_number, key_value, nested_values, selects
+from ktui.adapters.client.protocol.primitive_types import uvarint_bytes
+from ktui.adapters.common.decoded_text import DecodedText, TextForm
+from ktui.adapters.records.decoding.stray_bytes import is_binary_key
+from ktui.adapters.records.decoding.windows import split_window
+from ktui.adapters.records.filters.typed_key import TypedKey
+from ktui.adapters.records.key_values import as_number, key_value, nested_values, selects
 
 _MIN_BINARY_LENGTH: Final = 4
 """Shorter text occurs in binary keys by chance."""

@@ -8,10 +8,10 @@ from itertools import islice
 from math import log2, sqrt
 from typing import Final, NamedTuple
 
-from ktui._adapters.common.schema_ids import has_schema_prefix
-from ktui._adapters.records.keys import is_text_key
-from ktui._adapters.records.partitioning.partitioners import PARTITIONERS, partition_for_key
-from ktui._adapters.records.tail_snapshot import PartitionerEvidence
+from ktui.adapters.common.schema_ids import has_schema_prefix
+from ktui.adapters.records.keys import is_text_key
+from ktui.adapters.records.partitioning.partitioners import PARTITIONERS, partition_for_key
+from ktui.adapters.records.tail_snapshot import PartitionerEvidence
 
 _LIBRDKAFKA: Final = "crc32"
 """librdkafka's default partitioner, which does not hash null or empty keys

@@ -11,12 +11,12 @@ from operator import attrgetter
 from sys import getsizeof
 from typing import Final, cast
 
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.common.formats import format_limit
-from ktui._adapters.records.queries.field_reader import time_ms, time_value
-from ktui._adapters.records.queries.json_values import Selected
-from ktui._adapters.records.queries.stored_keys import StoredKey, lookalikes, row_value
-from ktui._adapters.records.query_spec import Absence, FieldValue, GroupCount, RecordCounts, RecordField
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.common.formats import format_limit
+from ktui.adapters.records.queries.field_reader import time_ms, time_value
+from ktui.adapters.records.queries.json_values import Selected
+from ktui.adapters.records.queries.stored_keys import StoredKey, lookalikes, row_value
+from ktui.adapters.records.query_spec import Absence, FieldValue, GroupCount, RecordCounts, RecordField
 
 MAX_GROUP_BYTES: Final = 100 << 20
 _GROUP_OVERHEAD: Final = 200

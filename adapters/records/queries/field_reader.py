@@ -10,18 +10,18 @@ from functools import cached_property, lru_cache
 from json.encoder import encode_basestring
 from typing import Final
 
-from ktui._adapters.common.data_formats import DataFormat
-from ktui._adapters.common.decoded_text import TYPE_FIELD, DecodedText, RecordPart, TextForm
-from ktui._adapters.common.exact_json import dump_exact_json
-from ktui._adapters.common.masking import MASK
-from ktui._adapters.parsing.json_fields import FieldPath
-from ktui._adapters.records.decoding.binary_keys import in_hex
-from ktui._adapters.records.decoding.decoder import Decoder
-from ktui._adapters.records.decoding.formats import as_json, is_text
-from ktui._adapters.records.decoding.stray_bytes import has_stray_bytes, repair_json, text_or_hex
-from ktui._adapters.records.key_values import field_views, key_value
-from ktui._adapters.records.lazy_records import LazyRecords
-from ktui._adapters.records.queries.json_values import (
+from ktui.adapters.common.data_formats import DataFormat
+from ktui.adapters.common.decoded_text import TYPE_FIELD, DecodedText, RecordPart, TextForm
+from ktui.adapters.common.exact_json import dump_exact_json
+from ktui.adapters.common.masking import MASK
+from ktui.adapters.parsing.json_fields import FieldPath
+from ktui.adapters.records.decoding.binary_keys import in_hex
+from ktui.adapters.records.decoding.decoder import Decoder
+from ktui.adapters.records.decoding.formats import as_json, is_text
+from ktui.adapters.records.decoding.stray_bytes import has_stray_bytes, repair_json, text_or_hex
+from ktui.adapters.records.key_values import field_views, key_value
+from ktui.adapters.records.lazy_records import LazyRecords
+from ktui.adapters.records.queries.json_values import (
     Selected,
     one_or_many,
     parse_document,
@@ -29,9 +29,9 @@ from ktui._adapters.records.queries.json_values import (
     select,
     select_all,
 )
-from ktui._adapters.records.queries.stored_keys import ReadableKey, StoredKey
-from ktui._adapters.records.query_spec import Absence, FieldValue, RecordField
-from ktui._adapters.records.record import Record
+from ktui.adapters.records.queries.stored_keys import ReadableKey, StoredKey
+from ktui.adapters.records.query_spec import Absence, FieldValue, RecordField
+from ktui.adapters.records.record import Record
 
 _EPOCH: Final = datetime(1970, 1, 1, tzinfo=UTC)
 _MASKED: Final = encode_basestring(MASK)

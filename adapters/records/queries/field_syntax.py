@@ -5,9 +5,9 @@ from __future__ import annotations
 import re
 from typing import Final
 
-from ktui._adapters.parsing.durations import parse_duration_ms
-from ktui._adapters.parsing.json_field_syntax import parse_field_path
-from ktui._adapters.records.query_spec import RecordField
+from ktui.adapters.parsing.durations import parse_duration_ms
+from ktui.adapters.parsing.json_field_syntax import parse_field_path
+from ktui.adapters.records.query_spec import RecordField
 
 BUILT_IN_FIELDS: Final = ("key", "value", "topic", "partition", "offset", "time", "size")
 _CHOICES: Final = (

@@ -12,8 +12,8 @@ from json.encoder import encode_basestring
 from operator import itemgetter
 from typing import Any, Final, TypedDict
 
-from ktui._adapters.parsing.json_fields import ABSENT, FieldPath
-from ktui._adapters.records.query_spec import Absence, FieldValue
+from ktui.adapters.parsing.json_fields import ABSENT, FieldPath
+from ktui.adapters.records.query_spec import Absence, FieldValue
 
 Selected = FieldValue | tuple[str, ...]
 """The value of a field in one record, or its values if it has several."""

@@ -9,9 +9,9 @@ from collections.abc import Iterator
 from operator import attrgetter, countOf
 from typing import Final
 
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.common.formats import counted, format_limit
-from ktui._adapters.records.record import Record, TimestampType
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.common.formats import counted, format_limit
+from ktui.adapters.records.record import Record, TimestampType
 
 MAX_LATEST_BYTES: Final = 256 << 20
 _KEY_OVERHEAD: Final = 95

@@ -10,17 +10,17 @@ from concurrent.futures import Future
 from dataclasses import replace
 from typing import Final
 
-from ktui._adapters.common.errors import AdapterError
-from ktui._adapters.records.decoding.decoder import Decoder
-from ktui._adapters.records.queries.runner import QueryRunner
-from ktui._adapters.records.reading.record_buffer import RecordBuffer
-from ktui._adapters.records.reading.start import TailedCluster, fetch_nearby_records
-from ktui._adapters.records.record import Record
-from ktui._adapters.records.running_tail import OnView
-from ktui._adapters.records.tail_snapshot import TailSnapshot
-from ktui._adapters.records.tail_spec import TailSpec
+from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.records.decoding.decoder import Decoder
+from ktui.adapters.records.queries.runner import QueryRunner
+from ktui.adapters.records.reading.record_buffer import RecordBuffer
+from ktui.adapters.records.reading.start import TailedCluster, fetch_nearby_records
+from ktui.adapters.records.record import Record
+from ktui.adapters.records.running_tail import OnView
+from ktui.adapters.records.tail_snapshot import TailSnapshot
+from ktui.adapters.records.tail_spec import TailSpec
 
-log = logging.getLogger("ktui.adapters.records.queries.live")
+log = logging.getLogger(__name__)
 
 _PUBLISH_INTERVAL_S: Final = 0.25
 _MAX_PUBLISH_SHARE: Final = 0.1

@@ -11,37 +11,37 @@ from collections.abc import Awaitable, Callable, Iterable, Iterator, Sequence
 from dataclasses import replace
 from typing import Final
 
-from ktui._adapters.common.errors import AdapterError
-from ktui._adapters.common.formats import counted, plural
-from ktui._adapters.parsing.json_fields import EvaluationPendingError
-from ktui._adapters.parsing.safe_regex import RegexTimeoutError
-from ktui._adapters.records.decoding.decoder import Decoder
-from ktui._adapters.records.filters.conditions import KEY_CONDITIONS, AllOf, AnyOf, Condition, KeyIs
-from ktui._adapters.records.filters.filter import Filter
-from ktui._adapters.records.matching.matcher import DisplayMatcher
-from ktui._adapters.records.queries.counter import GroupCounter
-from ktui._adapters.records.queries.field_reader import FieldReader
-from ktui._adapters.records.queries.latest import LatestRecords
-from ktui._adapters.records.queries.stored_keys import is_in_row
-from ktui._adapters.records.query_spec import RecordCounts
-from ktui._adapters.records.reading.context import TailContext
-from ktui._adapters.records.reading.engine import TailEngine
-from ktui._adapters.records.reading.record_buffer import RecordQueue
-from ktui._adapters.records.reading.start import (
+from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.common.formats import counted, plural
+from ktui.adapters.parsing.json_fields import EvaluationPendingError
+from ktui.adapters.parsing.safe_regex import RegexTimeoutError
+from ktui.adapters.records.decoding.decoder import Decoder
+from ktui.adapters.records.filters.conditions import KEY_CONDITIONS, AllOf, AnyOf, Condition, KeyIs
+from ktui.adapters.records.filters.filter import Filter
+from ktui.adapters.records.matching.matcher import DisplayMatcher
+from ktui.adapters.records.queries.counter import GroupCounter
+from ktui.adapters.records.queries.field_reader import FieldReader
+from ktui.adapters.records.queries.latest import LatestRecords
+from ktui.adapters.records.queries.stored_keys import is_in_row
+from ktui.adapters.records.query_spec import RecordCounts
+from ktui.adapters.records.reading.context import TailContext
+from ktui.adapters.records.reading.engine import TailEngine
+from ktui.adapters.records.reading.record_buffer import RecordQueue
+from ktui.adapters.records.reading.start import (
     TailedCluster,
     create_topic_lookup,
     make_filter_adapter,
     registry_for,
     with_rack,
 )
-from ktui._adapters.records.record import Record
-from ktui._adapters.records.search.context import SearchContext
-from ktui._adapters.records.search.start import Search
-from ktui._adapters.records.search.topics import is_multi_topic
-from ktui._adapters.records.tail_snapshot import StopReason, TailSnapshot, TailState
-from ktui._adapters.records.tail_spec import Delivery, TailSpec
-from ktui._adapters.records.tail_start import Since
-from ktui._adapters.records.visitors import key_refusal
+from ktui.adapters.records.record import Record
+from ktui.adapters.records.search.context import SearchContext
+from ktui.adapters.records.search.start import Search
+from ktui.adapters.records.search.topics import is_multi_topic
+from ktui.adapters.records.tail_snapshot import StopReason, TailSnapshot, TailState
+from ktui.adapters.records.tail_spec import Delivery, TailSpec
+from ktui.adapters.records.tail_start import Since
+from ktui.adapters.records.visitors import key_refusal
 
 Output = Callable[[Sequence[Record]], Awaitable[None]]
 _BATCH_RECORDS: Final = 500

@@ -6,8 +6,8 @@ from collections import Counter
 from collections.abc import Iterable
 from json.encoder import encode_basestring
 
-from ktui._adapters.records.decoding.formats import is_text
-from ktui._adapters.records.query_spec import FieldValue
+from ktui.adapters.records.decoding.formats import is_text
+from ktui.adapters.records.query_spec import FieldValue
 
 
 class StoredKey(str):

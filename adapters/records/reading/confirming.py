@@ -5,13 +5,13 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Awaitable, Callable
 
-from ktui._adapters.client.confirmation.model import Confirmation, name_senders
-from ktui._adapters.client.doubt import Doubt, Verdict
-from ktui._adapters.client.types import TopicDescription
-from ktui._adapters.cluster.partitions import NO_LEADER
-from ktui._adapters.common.concurrency import in_background
-from ktui._adapters.records.reading.context import TailContext
-from ktui._adapters.records.reading.lookup import TopicLookup
+from ktui.adapters.client.confirmation.model import Confirmation, name_senders
+from ktui.adapters.client.doubt import Doubt, Verdict
+from ktui.adapters.client.types import TopicDescription
+from ktui.adapters.cluster.partitions import NO_LEADER
+from ktui.adapters.common.concurrency import in_background
+from ktui.adapters.records.reading.context import TailContext
+from ktui.adapters.records.reading.lookup import TopicLookup
 
 
 async def find_while_preparing(

@@ -9,27 +9,27 @@ from contextlib import suppress
 from dataclasses import replace
 from typing import Final
 
-from ktui._adapters.client.batches.compiled_reader import iter_record_chunks
-from ktui._adapters.client.batches.record_batch import RecordBatch
-from ktui._adapters.client.client import KafkaClient
-from ktui._adapters.client.connections.pool import BrokerPool
-from ktui._adapters.client.doubt import Doubt
-from ktui._adapters.client.reader import BRIEF_THROTTLE_S, PartitionReader
-from ktui._adapters.client.types import TopicDescription
-from ktui._adapters.cluster.partitions import Partition
-from ktui._adapters.common.errors import AdapterError
-from ktui._adapters.common.offset_account import OffsetAccount
-from ktui._adapters.records.decoding.format_sample import FormatSampler
-from ktui._adapters.records.filters.filter import Filter
-from ktui._adapters.records.lazy_records import count_older
-from ktui._adapters.records.partitioning.learner import PartitionerLearner
-from ktui._adapters.records.reading.budget import BandwidthLimiter, ThroughputMeter
-from ktui._adapters.records.reading.late_start import TailBeginning
-from ktui._adapters.records.reading.partition_cursor import SILENCE_TIMEOUT_S, PartitionCursor
-from ktui._adapters.records.reading.record_buffer import RecordReceiver
-from ktui._adapters.records.reading.time_order import TimestampMerger
-from ktui._adapters.records.record import Record
-from ktui._adapters.records.tail_snapshot import (
+from ktui.adapters.client.batches.compiled_reader import iter_record_chunks
+from ktui.adapters.client.batches.record_batch import RecordBatch
+from ktui.adapters.client.client import KafkaClient
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.doubt import Doubt
+from ktui.adapters.client.reader import BRIEF_THROTTLE_S, PartitionReader
+from ktui.adapters.client.types import TopicDescription
+from ktui.adapters.cluster.partitions import Partition
+from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.common.offset_account import OffsetAccount
+from ktui.adapters.records.decoding.format_sample import FormatSampler
+from ktui.adapters.records.filters.filter import Filter
+from ktui.adapters.records.lazy_records import count_older
+from ktui.adapters.records.partitioning.learner import PartitionerLearner
+from ktui.adapters.records.reading.budget import BandwidthLimiter, ThroughputMeter
+from ktui.adapters.records.reading.late_start import TailBeginning
+from ktui.adapters.records.reading.partition_cursor import SILENCE_TIMEOUT_S, PartitionCursor
+from ktui.adapters.records.reading.record_buffer import RecordReceiver
+from ktui.adapters.records.reading.time_order import TimestampMerger
+from ktui.adapters.records.record import Record
+from ktui.adapters.records.tail_snapshot import (
     PartitionerEvidence,
     PartitionPosition,
     StopReason,
@@ -38,8 +38,8 @@ from ktui._adapters.records.tail_snapshot import (
     TailSnapshot,
     TailState,
 )
-from ktui._adapters.records.tail_spec import TailSpec
-from ktui._adapters.records.tail_start import Since
+from ktui.adapters.records.tail_spec import TailSpec
+from ktui.adapters.records.tail_start import Since
 
 _SAMPLED_BATCHES: Final = 32
 _SAMPLED_BYTES: Final = 1 << 15

@@ -8,15 +8,15 @@ import asyncio
 from collections.abc import Sequence
 from typing import Final
 
-from ktui._adapters.client.connections.pool import BrokerPool
-from ktui._adapters.client.reader import PartitionReader
-from ktui._adapters.common.errors import AdapterError
-from ktui._adapters.records.reading.context import TailContext
-from ktui._adapters.records.reading.nearby import FETCH_BYTES, NearbyRecords
-from ktui._adapters.records.reading.partition_cursor import PartitionCursor
-from ktui._adapters.records.reading.record_stream import RecordStream
-from ktui._adapters.records.tail_spec import Isolation
-from ktui._adapters.records.tail_start import LastRecords
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.reader import PartitionReader
+from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.records.reading.context import TailContext
+from ktui.adapters.records.reading.nearby import FETCH_BYTES, NearbyRecords
+from ktui.adapters.records.reading.partition_cursor import PartitionCursor
+from ktui.adapters.records.reading.record_stream import RecordStream
+from ktui.adapters.records.tail_spec import Isolation
+from ktui.adapters.records.tail_start import LastRecords
 
 MAX_COUNT_BACK: Final = 1_000
 """The maximum number of records to count back. Larger counts use offsets, because counting reads each record twice."""

@@ -8,8 +8,8 @@ from __future__ import annotations
 
 from typing import Final
 
-from ktui._adapters.client.types import TopicDescription
-from ktui._adapters.common.addresses import Address
+from ktui.adapters.client.types import TopicDescription
+from ktui.adapters.common.addresses import Address
 
 _MAX_BLIND_S: Final = 15.0
 """The longest pause between two responses in which a restart cannot go unnoticed, as it can while ktui is suspended."""

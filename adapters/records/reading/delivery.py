@@ -8,10 +8,10 @@ import asyncio
 from collections.abc import Sequence
 from typing import Final
 
-from ktui._adapters.common.steps import StepTimer
-from ktui._adapters.records.reading.context import TailContext
-from ktui._adapters.records.reading.partition_cursor import SILENCE_TIMEOUT_S, format_partitions
-from ktui._adapters.records.reading.time_order import merge_ready_records
+from ktui.adapters.common.steps import StepTimer
+from ktui.adapters.records.reading.context import TailContext
+from ktui.adapters.records.reading.partition_cursor import SILENCE_TIMEOUT_S, format_partitions
+from ktui.adapters.records.reading.time_order import merge_ready_records
 
 _CHUNK_RECORDS: Final = 1_000
 """The maximum number of records per delivery."""

@@ -8,11 +8,11 @@ from contextlib import suppress
 from math import inf
 from typing import Final
 
-from ktui._adapters.client.connections.pool import BrokerPool
-from ktui._adapters.client.wrong_addresses import check_address
-from ktui._adapters.common.errors import AdapterError
-from ktui._adapters.polling.wrong_addresses import RECHECK_S
-from ktui._adapters.records.reading.partition_cursor import PartitionCursor
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.wrong_addresses import check_address
+from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.polling.wrong_addresses import RECHECK_S
+from ktui.adapters.records.reading.partition_cursor import PartitionCursor
 
 _MIN_DENIALS: Final = 4
 """An election causes fewer, because the tail looks up the leader after each."""

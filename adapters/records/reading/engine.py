@@ -6,12 +6,12 @@ import asyncio
 import logging
 from typing import Final
 
-from ktui._adapters.client.confirmation.topics import undisputed
-from ktui._adapters.client.connections.lane import Lane
-from ktui._adapters.client.connections.pool import BrokerPool
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.client.types import TopicDescription
-from ktui._adapters.common.errors import (
+from ktui.adapters.client.confirmation.topics import undisputed
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.types import TopicDescription
+from ktui.adapters.common.errors import (
     AdapterError,
     AuthorizationError,
     ConfigError,
@@ -19,26 +19,26 @@ from ktui._adapters.common.errors import (
     RequestError,
     WrongClusterError,
 )
-from ktui._adapters.common.request_errors import kafka_error
-from ktui._adapters.records.partitioning.learner import PartitionerLearner
-from ktui._adapters.records.reading.budget import prime_allocator
-from ktui._adapters.records.reading.confirming import find_while_preparing, record_confirmation
-from ktui._adapters.records.reading.context import TailContext
-from ktui._adapters.records.reading.count_back import adjust_starts_for_gaps
-from ktui._adapters.records.reading.deletion import DeletionEvidence
-from ktui._adapters.records.reading.delivery import deliver_records
-from ktui._adapters.records.reading.denying_leaders import DenyingLeaders
-from ktui._adapters.records.reading.lookup import TopicLookup
-from ktui._adapters.records.reading.partition_cursor import PartitionCursor
-from ktui._adapters.records.reading.positioning import reset_out_of_range
-from ktui._adapters.records.reading.reader import FETCH_TIMEOUT_S, BrokerReader
-from ktui._adapters.records.reading.sampling import KeySampler
-from ktui._adapters.records.reading.start_lookups import StartLookups
-from ktui._adapters.records.reading.unconfirmed_end import confirm_ends
-from ktui._adapters.records.running_tail import OnView
-from ktui._adapters.records.tail_snapshot import StopReason, TailSnapshot, TailState
+from ktui.adapters.common.request_errors import kafka_error
+from ktui.adapters.records.partitioning.learner import PartitionerLearner
+from ktui.adapters.records.reading.budget import prime_allocator
+from ktui.adapters.records.reading.confirming import find_while_preparing, record_confirmation
+from ktui.adapters.records.reading.context import TailContext
+from ktui.adapters.records.reading.count_back import adjust_starts_for_gaps
+from ktui.adapters.records.reading.deletion import DeletionEvidence
+from ktui.adapters.records.reading.delivery import deliver_records
+from ktui.adapters.records.reading.denying_leaders import DenyingLeaders
+from ktui.adapters.records.reading.lookup import TopicLookup
+from ktui.adapters.records.reading.partition_cursor import PartitionCursor
+from ktui.adapters.records.reading.positioning import reset_out_of_range
+from ktui.adapters.records.reading.reader import FETCH_TIMEOUT_S, BrokerReader
+from ktui.adapters.records.reading.sampling import KeySampler
+from ktui.adapters.records.reading.start_lookups import StartLookups
+from ktui.adapters.records.reading.unconfirmed_end import confirm_ends
+from ktui.adapters.records.running_tail import OnView
+from ktui.adapters.records.tail_snapshot import StopReason, TailSnapshot, TailState
 
-log = logging.getLogger("ktui.adapters.records.reading.engine")
+log = logging.getLogger(__name__)
 
 PUBLISH_INTERVAL_S: Final = 0.05
 _METADATA_INTERVAL_S: Final = 5.0

@@ -10,13 +10,13 @@ from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from typing import Final
 
-from ktui._adapters.client.reader import PartitionReader
-from ktui._adapters.client.time_lookup.results import TimeResult
-from ktui._adapters.client.types import OffsetAndTimestamp
-from ktui._adapters.common.errors import AdapterError
-from ktui._adapters.records.reading.late_start import is_future
-from ktui._adapters.records.reading.nearby import NearbyRecords
-from ktui._adapters.records.record import Record
+from ktui.adapters.client.reader import PartitionReader
+from ktui.adapters.client.time_lookup.results import TimeResult
+from ktui.adapters.client.types import OffsetAndTimestamp
+from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.records.reading.late_start import is_future
+from ktui.adapters.records.reading.nearby import NearbyRecords
+from ktui.adapters.records.record import Record
 
 _SAMPLE_SIZES: Final = (100, 1_000)
 """The numbers of records to read from the end of the log, until they include an old one."""

@@ -9,9 +9,9 @@ import asyncio
 import time
 from typing import Final
 
-from ktui._adapters.client.time_lookup.results import TimeResult
-from ktui._adapters.client.types import OffsetAndTimestamp
-from ktui._adapters.common.errors import AdapterError
+from ktui.adapters.client.time_lookup.results import TimeResult
+from ktui.adapters.client.types import OffsetAndTimestamp
+from ktui.adapters.common.errors import AdapterError
 
 WHY_UNKNOWN: Final = "no leader responded at the start, so new records with older timestamps may be missing"
 LATE_AFTER_FAILURE_S: Final = 1.0

@@ -6,25 +6,25 @@ import asyncio
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Mapping
 
-from ktui._adapters.client.client import KafkaClient
-from ktui._adapters.client.confirmation.confirm import MetadataCheck
-from ktui._adapters.client.confirmation.model import BrokerView, Confirmation
-from ktui._adapters.client.confirmation.topics import describe_all, topic_or_none
-from ktui._adapters.client.connections.lane import Lane
-from ktui._adapters.client.connections.link import Link
-from ktui._adapters.client.connections.pool import BrokerPool
-from ktui._adapters.client.leaders import LeaderMap
-from ktui._adapters.client.reader import Fetcher
-from ktui._adapters.client.requests.list_offsets import list_offsets, local_partitions
-from ktui._adapters.client.requests.metadata.decoder import MetadataDecoder
-from ktui._adapters.client.requests.metadata.request import fetch_metadata
-from ktui._adapters.client.requests.offsets.search import search_offsets
-from ktui._adapters.client.time_lookup.lookup import TimeLookup
-from ktui._adapters.client.time_lookup.results import TimeResult
-from ktui._adapters.client.types import OffsetSearch, OffsetSpec, Timestamps, TopicDescription
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.errors import AdapterError, RequestError, WrongClusterError
-from ktui._adapters.common.steps import run_steps
+from ktui.adapters.client.client import KafkaClient
+from ktui.adapters.client.confirmation.confirm import MetadataCheck
+from ktui.adapters.client.confirmation.model import BrokerView, Confirmation
+from ktui.adapters.client.confirmation.topics import describe_all, topic_or_none
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.leaders import LeaderMap
+from ktui.adapters.client.reader import Fetcher
+from ktui.adapters.client.requests.list_offsets import list_offsets, local_partitions
+from ktui.adapters.client.requests.metadata.decoder import MetadataDecoder
+from ktui.adapters.client.requests.metadata.request import fetch_metadata
+from ktui.adapters.client.requests.offsets.search import search_offsets
+from ktui.adapters.client.time_lookup.lookup import TimeLookup
+from ktui.adapters.client.time_lookup.results import TimeResult
+from ktui.adapters.client.types import OffsetSearch, OffsetSpec, Timestamps, TopicDescription
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import AdapterError, RequestError, WrongClusterError
+from ktui.adapters.common.steps import run_steps
 
 
 class TopicLookup:

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from typing import Final
 
-from ktui._adapters.client.reader import PartitionReader
-from ktui._adapters.records.reading.record_stream import RecordStream
-from ktui._adapters.records.record import Record
+from ktui.adapters.client.reader import PartitionReader
+from ktui.adapters.records.reading.record_stream import RecordStream
+from ktui.adapters.records.record import Record
 
 FETCH_BYTES: Final = 1 << 18
 _MAX_READS: Final = 50

@@ -9,17 +9,17 @@ from heapq import nlargest
 from operator import attrgetter
 from typing import Final, TypeVar
 
-from ktui._adapters.client.client import KafkaClient
-from ktui._adapters.client.connections.pool import BrokerPool
-from ktui._adapters.client.reader import BRIEF_THROTTLE_S, PartitionReader
-from ktui._adapters.client.tiering import local_start_offsets
-from ktui._adapters.client.types import OffsetSpec
-from ktui._adapters.cluster.partitions import partitions_by_leader
-from ktui._adapters.cluster.topics import Topic
-from ktui._adapters.common.errors import AdapterError, NoResponseError
-from ktui._adapters.records.reading.record_stream import RecordStream
-from ktui._adapters.records.record import Record
-from ktui._frozen import frozen
+from ktui.adapters.client.client import KafkaClient
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.reader import BRIEF_THROTTLE_S, PartitionReader
+from ktui.adapters.client.tiering import local_start_offsets
+from ktui.adapters.client.types import OffsetSpec
+from ktui.adapters.cluster.partitions import partitions_by_leader
+from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.common.errors import AdapterError, NoResponseError
+from ktui.adapters.records.reading.record_stream import RecordStream
+from ktui.adapters.records.record import Record
+from ktui.frozen import frozen
 
 T = TypeVar("T")
 PREVIEW_RECORDS: Final = 8

@@ -6,12 +6,12 @@ from collections.abc import Sequence
 from dataclasses import dataclass, field
 from typing import Final
 
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.client.reader import RecordSet
-from ktui._adapters.client.requests.fetch_wire import NOTHING
-from ktui._adapters.common.offset_account import OffsetAccount
-from ktui._adapters.records.account import name_partitions
-from ktui._adapters.records.tail_snapshot import PartitionPosition
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.reader import RecordSet
+from ktui.adapters.client.requests.fetch_wire import NOTHING
+from ktui.adapters.common.offset_account import OffsetAccount
+from ktui.adapters.records.account import name_partitions
+from ktui.adapters.records.tail_snapshot import PartitionPosition
 
 SILENCE_TIMEOUT_S: Final = 2.0
 """The time that records of other partitions wait for a silent partition, to keep timestamp order."""

@@ -7,18 +7,18 @@ from collections.abc import Mapping, Sequence
 from functools import partial
 from typing import assert_never
 
-from ktui._adapters.client.connections.lane import Lane
-from ktui._adapters.client.fetching.failures import describe_lookup_failure
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.client.time_lookup.results import (
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.fetching.failures import describe_lookup_failure
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.time_lookup.results import (
     InconclusiveLookupError,
     NoRecord,
     TimeResult,
     UntimedRecordsError,
 )
-from ktui._adapters.client.types import OffsetSpec
-from ktui._adapters.common.concurrency import gather_pair
-from ktui._adapters.common.errors import (
+from ktui.adapters.client.types import OffsetSpec
+from ktui.adapters.common.concurrency import gather_pair
+from ktui.adapters.common.errors import (
     AdapterError,
     AuthorizationError,
     NotSupportedError,
@@ -26,19 +26,19 @@ from ktui._adapters.common.errors import (
     RequestError,
     WrongClusterError,
 )
-from ktui._adapters.records.reading.context import TailContext
-from ktui._adapters.records.reading.future_records import skip_old_future_records
-from ktui._adapters.records.reading.late_start import WHY_UNKNOWN, TailBeginning, earlier_end, is_future
-from ktui._adapters.records.reading.lookup import TopicLookup, by_leader
-from ktui._adapters.records.reading.partition_cursor import PartitionCursor, format_partitions
-from ktui._adapters.records.reading.unconfirmed_end import (
+from ktui.adapters.records.reading.context import TailContext
+from ktui.adapters.records.reading.future_records import skip_old_future_records
+from ktui.adapters.records.reading.late_start import WHY_UNKNOWN, TailBeginning, earlier_end, is_future
+from ktui.adapters.records.reading.lookup import TopicLookup, by_leader
+from ktui.adapters.records.reading.partition_cursor import PartitionCursor, format_partitions
+from ktui.adapters.records.reading.unconfirmed_end import (
     accepts_unconfirmed_ends,
     fetch_unconfirmed_ends,
     is_withheld,
     mark_unconfirmed,
 )
-from ktui._adapters.records.tail_spec import Isolation
-from ktui._adapters.records.tail_start import (
+from ktui.adapters.records.tail_spec import Isolation
+from ktui.adapters.records.tail_start import (
     Earliest,
     LastRecords,
     Latest,

@@ -8,43 +8,43 @@ from contextlib import contextmanager
 from time import monotonic
 from typing import Final, NamedTuple
 
-from ktui._adapters.client.connections.frame_reader import recycle_buffer
-from ktui._adapters.client.connections.link import Link
-from ktui._adapters.client.connections.pool import NodeLink
-from ktui._adapters.client.connections.response_times import timed
-from ktui._adapters.client.fetching.account import account_for_offsets
-from ktui._adapters.client.fetching.failures import TRUNCATED_SEGMENT_HINT
-from ktui._adapters.client.fetching.inspection import Probe
-from ktui._adapters.client.fetching.record_set import RecordSet
-from ktui._adapters.client.fetching.verifier import PROBE_RESPONSE_BYTES, FetchVerifier, Replica, Response
-from ktui._adapters.client.protocol.error_code_list import AUTHORIZATION_ERRORS
-from ktui._adapters.client.protocol.error_codes import ErrorCode, describe_error_code
-from ktui._adapters.client.requests.fetch import FetchedTopic, fetch, fetch_error
-from ktui._adapters.client.requests.fetch_wire import (
+from ktui.adapters.client.connections.frame_reader import recycle_buffer
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.connections.pool import NodeLink
+from ktui.adapters.client.connections.response_times import timed
+from ktui.adapters.client.fetching.account import account_for_offsets
+from ktui.adapters.client.fetching.failures import TRUNCATED_SEGMENT_HINT
+from ktui.adapters.client.fetching.inspection import Probe
+from ktui.adapters.client.fetching.record_set import RecordSet
+from ktui.adapters.client.fetching.verifier import PROBE_RESPONSE_BYTES, FetchVerifier, Replica, Response
+from ktui.adapters.client.protocol.error_code_list import AUTHORIZATION_ERRORS
+from ktui.adapters.client.protocol.error_codes import ErrorCode, describe_error_code
+from ktui.adapters.client.requests.fetch import FetchedTopic, fetch, fetch_error
+from ktui.adapters.client.requests.fetch_wire import (
     NOTHING,
     FetchedPartition,
     FetchOptions,
     FetchResponse,
     PartitionFetch,
 )
-from ktui._adapters.client.types import TopicPartition
-from ktui._adapters.common.errors import (
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.common.errors import (
     AdapterError,
     ConnectionLostError,
     NotSupportedError,
     WrongClusterError,
 )
-from ktui._adapters.common.idle_ui import wait_for_idle_ui
-from ktui._adapters.common.steps import StepTimer
-from ktui._adapters.parsing.safe_regex import RegexTimeoutError
-from ktui._adapters.records.decoding.command import DecoderCommandError
-from ktui._adapters.records.reading.context import TailContext
-from ktui._adapters.records.reading.lookup import TopicLookup
-from ktui._adapters.records.reading.partition_cursor import PartitionCursor
-from ktui._adapters.records.reading.scan import ScanJob, ScanStep, scan
-from ktui._adapters.records.reading.undecodable import NO_TIME
-from ktui._adapters.records.tail_spec import Delivery, Isolation
-from ktui._adapters.records.tail_start import Offset
+from ktui.adapters.common.idle_ui import wait_for_idle_ui
+from ktui.adapters.common.steps import StepTimer
+from ktui.adapters.parsing.safe_regex import RegexTimeoutError
+from ktui.adapters.records.decoding.command import DecoderCommandError
+from ktui.adapters.records.reading.context import TailContext
+from ktui.adapters.records.reading.lookup import TopicLookup
+from ktui.adapters.records.reading.partition_cursor import PartitionCursor
+from ktui.adapters.records.reading.scan import ScanJob, ScanStep, scan
+from ktui.adapters.records.reading.undecodable import NO_TIME
+from ktui.adapters.records.tail_spec import Delivery, Isolation
+from ktui.adapters.records.tail_start import Offset
 
 MAX_WAIT_MS: Final = 500
 FETCH_TIMEOUT_S: Final = 10.0

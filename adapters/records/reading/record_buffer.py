@@ -7,10 +7,10 @@ from collections import deque
 from collections.abc import AsyncIterator, Sequence
 from typing import Final, Protocol
 
-from ktui._adapters.records.filters.filter import Filter
-from ktui._adapters.records.lazy_records import ChainedRecords, LazyRecords, MixedRecords
-from ktui._adapters.records.record import Record
-from ktui._adapters.records.tail_snapshot import RecordWindow
+from ktui.adapters.records.filters.filter import Filter
+from ktui.adapters.records.lazy_records import ChainedRecords, LazyRecords, MixedRecords
+from ktui.adapters.records.record import Record
+from ktui.adapters.records.tail_snapshot import RecordWindow
 
 _CHUNK_RECORDS: Final = 256
 _MIN_CHUNKS: Final = 32

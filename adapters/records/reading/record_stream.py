@@ -6,13 +6,13 @@ from collections import deque
 from collections.abc import Callable, Iterator, Sequence
 from typing import Final
 
-from ktui._adapters.client.batches.compiled_reader import RawRecord, iter_record_chunks
-from ktui._adapters.client.batches.record_batch import LEGACY, RecordBatch
-from ktui._adapters.client.reader import PartitionReader, RecordSet
-from ktui._adapters.common.errors import NoResponseError, ProtocolError
-from ktui._adapters.records.filters.filter import MATCH_ALL, Filter
-from ktui._adapters.records.reading.scan import ScanJob, scan
-from ktui._adapters.records.record import Record
+from ktui.adapters.client.batches.compiled_reader import RawRecord, iter_record_chunks
+from ktui.adapters.client.batches.record_batch import LEGACY, RecordBatch
+from ktui.adapters.client.reader import PartitionReader, RecordSet
+from ktui.adapters.common.errors import NoResponseError, ProtocolError
+from ktui.adapters.records.filters.filter import MATCH_ALL, Filter
+from ktui.adapters.records.reading.scan import ScanJob, scan
+from ktui.adapters.records.record import Record
 
 END_OF_LOG: Final = 1 << 62
 """The stop offset for a range that extends to the end of the partition."""

@@ -6,19 +6,19 @@ import asyncio
 from collections.abc import Iterator, Sequence
 from typing import Final
 
-from ktui._adapters.client.batches.compiled_reader import (
+from ktui.adapters.client.batches.compiled_reader import (
     decompress_records,
     first_keys,
     has_schema_keys,
     iter_record_chunks,
 )
-from ktui._adapters.client.batches.record_batch import RecordBatch
-from ktui._adapters.client.connections.pool import BrokerPool
-from ktui._adapters.client.protocol.error_codes import ThrottledError
-from ktui._adapters.common.errors import AdapterError
-from ktui._adapters.records.partitioning.learner import PartitionerLearner
-from ktui._adapters.records.reading.context import TailContext
-from ktui._frozen import frozen
+from ktui.adapters.client.batches.record_batch import RecordBatch
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.protocol.error_codes import ThrottledError
+from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.records.partitioning.learner import PartitionerLearner
+from ktui.adapters.records.reading.context import TailContext
+from ktui.frozen import frozen
 
 _FETCH_BYTES: Final = 4_096
 """The fetch size for each end of a partition. A larger batch is returned whole (KIP-74)."""

@@ -8,8 +8,8 @@ from collections.abc import Generator, Iterator, Sequence
 from dataclasses import dataclass, field
 from typing import Final, NamedTuple, Protocol
 
-from ktui._adapters.client.batches.aborted import AbortedTransactionFilter
-from ktui._adapters.client.batches.compiled_reader import (
+from ktui.adapters.client.batches.aborted import AbortedTransactionFilter
+from ktui.adapters.client.batches.compiled_reader import (
     RawRecord,
     decompress_records,
     first_keys,
@@ -19,16 +19,16 @@ from ktui._adapters.client.batches.compiled_reader import (
     is_intact,
     iter_record_chunks,
 )
-from ktui._adapters.client.batches.record_batch import HEADER_BYTES, LEGACY, NOT_PLAIN, RecordBatch
-from ktui._adapters.common.errors import AdapterError, ProtocolError
-from ktui._adapters.parsing.json_fields import EvaluationPendingError
-from ktui._adapters.records.decoding.format_sample import FormatSampler
-from ktui._adapters.records.filters.by_schema import leaf_conditions
-from ktui._adapters.records.filters.conditions import KEY_CONDITIONS
-from ktui._adapters.records.filters.filter import Filter
-from ktui._adapters.records.filters.needles import find_last
-from ktui._adapters.records.lazy_records import LazyRecords
-from ktui._adapters.records.record import TimestampType
+from ktui.adapters.client.batches.record_batch import HEADER_BYTES, LEGACY, NOT_PLAIN, RecordBatch
+from ktui.adapters.common.errors import AdapterError, ProtocolError
+from ktui.adapters.parsing.json_fields import EvaluationPendingError
+from ktui.adapters.records.decoding.format_sample import FormatSampler
+from ktui.adapters.records.filters.by_schema import leaf_conditions
+from ktui.adapters.records.filters.conditions import KEY_CONDITIONS
+from ktui.adapters.records.filters.filter import Filter
+from ktui.adapters.records.filters.needles import find_last
+from ktui.adapters.records.lazy_records import LazyRecords
+from ktui.adapters.records.record import TimestampType
 
 _LARGE_RECORD_BYTES: Final = 2_000
 """The mean record size above which parsing, which skips over values, finds keys faster than a byte search."""

@@ -9,41 +9,41 @@ from contextlib import asynccontextmanager
 from dataclasses import replace
 from typing import TYPE_CHECKING, Final, Protocol
 
-from ktui._adapters.authentication.client_properties import read_rack
-from ktui._adapters.client.client import KafkaClient
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.client.connections.pool import BrokerPool
-from ktui._adapters.client.protocol.error_codes import ErrorCode, error_for_code
-from ktui._adapters.client.reader import PartitionReader
-from ktui._adapters.common.data_formats import (
+from ktui.adapters.authentication.client_properties import read_rack
+from ktui.adapters.client.client import KafkaClient
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.protocol.error_codes import ErrorCode, error_for_code
+from ktui.adapters.client.reader import PartitionReader
+from ktui.adapters.common.data_formats import (
     AUTO_FORMATS,
 )
-from ktui._adapters.common.errors import AdapterError, NoResponseError
-from ktui._adapters.common.masking import Masks
-from ktui._adapters.parsing.json_fields import EvaluationPendingError
-from ktui._adapters.parsing.safe_regex import RegexTimeoutError
-from ktui._adapters.records.decoding.command_reader import CommandReader
-from ktui._adapters.records.decoding.decoder import Decoder
-from ktui._adapters.records.filters.by_schema import NO_TEXT_DECODERS
-from ktui._adapters.records.filters.filter import Filter
-from ktui._adapters.records.matching.matcher import DisplayMatcher
-from ktui._adapters.records.reading.context import TailContext
-from ktui._adapters.records.reading.engine import TailEngine
-from ktui._adapters.records.reading.lookup import TopicLookup
-from ktui._adapters.records.reading.nearby import NearbyRecords
-from ktui._adapters.records.reading.record_buffer import RecordBuffer, RecordQueue
-from ktui._adapters.records.reading.undecodable import (
+from ktui.adapters.common.errors import AdapterError, NoResponseError
+from ktui.adapters.common.masking import Masks
+from ktui.adapters.parsing.json_fields import EvaluationPendingError
+from ktui.adapters.parsing.safe_regex import RegexTimeoutError
+from ktui.adapters.records.decoding.command_reader import CommandReader
+from ktui.adapters.records.decoding.decoder import Decoder
+from ktui.adapters.records.filters.by_schema import NO_TEXT_DECODERS
+from ktui.adapters.records.filters.filter import Filter
+from ktui.adapters.records.matching.matcher import DisplayMatcher
+from ktui.adapters.records.reading.context import TailContext
+from ktui.adapters.records.reading.engine import TailEngine
+from ktui.adapters.records.reading.lookup import TopicLookup
+from ktui.adapters.records.reading.nearby import NearbyRecords
+from ktui.adapters.records.reading.record_buffer import RecordBuffer, RecordQueue
+from ktui.adapters.records.reading.undecodable import (
     NO_JSON,
     CachingJsonReader,
 )
-from ktui._adapters.records.record import Record
-from ktui._adapters.records.running_tail import OnView
-from ktui._adapters.records.tail_snapshot import TailSnapshot
-from ktui._adapters.records.tail_spec import Isolation, TailSpec
-from ktui._adapters.records.tail_start import Start
+from ktui.adapters.records.record import Record
+from ktui.adapters.records.running_tail import OnView
+from ktui.adapters.records.tail_snapshot import TailSnapshot
+from ktui.adapters.records.tail_spec import Isolation, TailSpec
+from ktui.adapters.records.tail_start import Start
 
 if TYPE_CHECKING:
-    from ktui._adapters.records.decoding.schemas import SchemaRegistry
+    from ktui.adapters.records.decoding.schemas import SchemaRegistry
 
 _MAX_REREAD_OFFSETS: Final = 200_000
 """The maximum number of offsets to reread for a new filter. This takes a few seconds on a rate-limited tail."""
@@ -302,7 +302,7 @@ def registry_for(target: ConnectionConfig) -> SchemaRegistry | None:
     """Create the schema cache for a connection, or return None if it has no registry or schema files."""
     if not (target.schema_registry or target.schema_files):
         return None
-    from ktui._adapters.records.decoding.schemas import create_schema_registry
+    from ktui.adapters.records.decoding.schemas import create_schema_registry
 
     url = target.schema_registry
     return create_schema_registry(url, target.via, target.trust(url), target.schema_files)
@@ -325,7 +325,7 @@ def make_filter_adapter(
 
     masks, matcher = Masks(target.mask_rules), DisplayMatcher
     if target.visitor_masks is not None and target.mask_rules:
-        from ktui._adapters.records.matching.visitor_matcher import VisitorMatcher
+        from ktui.adapters.records.matching.visitor_matcher import VisitorMatcher
 
         masks, matcher = target.visitor_masks(target.mask_rules), VisitorMatcher
     # An example key is shown in the format that it has, even if the user stated another.

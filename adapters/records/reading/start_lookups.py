@@ -8,14 +8,14 @@ from contextlib import suppress
 from math import inf
 from typing import Final, NamedTuple
 
-from ktui._adapters.client.connections.pool import BrokerPool
-from ktui._adapters.client.connections.timeouts import sliding_timeout
-from ktui._adapters.records.reading.context import TailContext
-from ktui._adapters.records.reading.late_start import LATE_AFTER_FAILURE_S
-from ktui._adapters.records.reading.lookup import TopicLookup
-from ktui._adapters.records.reading.partition_cursor import SILENCE_TIMEOUT_S, PartitionCursor
-from ktui._adapters.records.reading.positioning import begin_positioning, position_cursors
-from ktui._adapters.records.tail_start import Latest
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.connections.timeouts import sliding_timeout
+from ktui.adapters.records.reading.context import TailContext
+from ktui.adapters.records.reading.late_start import LATE_AFTER_FAILURE_S
+from ktui.adapters.records.reading.lookup import TopicLookup
+from ktui.adapters.records.reading.partition_cursor import SILENCE_TIMEOUT_S, PartitionCursor
+from ktui.adapters.records.reading.positioning import begin_positioning, position_cursors
+from ktui.adapters.records.tail_start import Latest
 
 _FIRST_RESPONSE_WAIT_S: Final = 0.2
 """How long a leader may be overdue if it has not responded to any request, even to a handshake."""

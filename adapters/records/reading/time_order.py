@@ -11,9 +11,9 @@ from dataclasses import dataclass, field
 from itertools import accumulate, chain
 from typing import Final
 
-from ktui._adapters.records.filters.filter import Filter
-from ktui._adapters.records.lazy_records import BatchOrigin, LazyRecords, MixedRecords, RecordsSize
-from ktui._adapters.records.record_columns import RecordColumns
+from ktui.adapters.records.filters.filter import Filter
+from ktui.adapters.records.lazy_records import BatchOrigin, LazyRecords, MixedRecords, RecordsSize
+from ktui.adapters.records.record_columns import RecordColumns
 
 _SEGMENT_RECORDS: Final = 2_000
 """The number of records per partition that are merged in one step, so that the UI thread is not kept waiting."""

@@ -9,15 +9,15 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.client.reader import RecordSet
-from ktui._adapters.client.types import OffsetSpec
-from ktui._adapters.common.errors import RequestError
-from ktui._adapters.records.reading.context import TailContext
-from ktui._adapters.records.reading.lookup import TopicLookup
-from ktui._adapters.records.reading.partition_cursor import PartitionCursor, format_partitions
-from ktui._adapters.records.tail_spec import Isolation, TailSpec
-from ktui._adapters.records.tail_start import LastRecords, Latest
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.reader import RecordSet
+from ktui.adapters.client.types import OffsetSpec
+from ktui.adapters.common.errors import RequestError
+from ktui.adapters.records.reading.context import TailContext
+from ktui.adapters.records.reading.lookup import TopicLookup
+from ktui.adapters.records.reading.partition_cursor import PartitionCursor, format_partitions
+from ktui.adapters.records.tail_spec import Isolation, TailSpec
+from ktui.adapters.records.tail_start import LastRecords, Latest
 
 
 def is_withheld(result: object) -> bool:

@@ -8,11 +8,11 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from typing import Final
 
-from ktui._adapters.common.decoded_text import RecordPart
-from ktui._adapters.parsing.json_fields import ABSENT, try_parse_json
-from ktui._adapters.records.decoding.writer_schema import detect_writer_schema
-from ktui._adapters.records.filters.conditions import ReadJson
-from ktui._adapters.records.matching.part_reader import KEYS_AS_BYTES as KEYS_AS_BYTES
+from ktui.adapters.common.decoded_text import RecordPart
+from ktui.adapters.parsing.json_fields import ABSENT, try_parse_json
+from ktui.adapters.records.decoding.writer_schema import detect_writer_schema
+from ktui.adapters.records.filters.conditions import ReadJson
+from ktui.adapters.records.matching.part_reader import KEYS_AS_BYTES as KEYS_AS_BYTES
 
 Headers = Sequence[tuple[str, bytes | None]]
 NO_JSON: Final = "Some values are not JSON, so field conditions do not match them."

@@ -8,13 +8,13 @@ from collections import Counter
 from collections.abc import Iterator, Mapping
 from typing import Final, NamedTuple
 
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.common.exact_json import dump_exact_json, parse_json_last_wins
-from ktui._adapters.records.record import Record
-from ktui._adapters.records.resend.parts import EditablePart, EditFormat
-from ktui._adapters.records.writing.lines import parse_header
-from ktui._adapters.records.writing.new_records import Header, NewRecord
-from ktui._frozen import frozen
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.common.exact_json import dump_exact_json, parse_json_last_wins
+from ktui.adapters.records.record import Record
+from ktui.adapters.records.resend.parts import EditablePart, EditFormat
+from ktui.adapters.records.writing.lines import parse_header
+from ktui.adapters.records.writing.new_records import Header, NewRecord
+from ktui.frozen import frozen
 
 _MAX_TEXT_LENGTH: Final = 28
 _CONTEXT_LENGTH: Final = 8

@@ -4,17 +4,17 @@ from __future__ import annotations
 
 from functools import partial
 
-from ktui._adapters.common import daemon_thread
-from ktui._adapters.common.decoded_text import RecordPart
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.common.formats import format_limit
-from ktui._adapters.records.decoding.decoder import Decoder
-from ktui._adapters.records.decoding.registry_client import RegistryClient, RegistryError
-from ktui._adapters.records.decoding.writer_schema import detect_writer_schema
-from ktui._adapters.records.encoding.topic_encoders import load_matching_encoder
-from ktui._adapters.records.record import Record
-from ktui._adapters.records.resend.draft import ResendDraft
-from ktui._adapters.records.resend.parts import (
+from ktui.adapters.common import daemon_thread
+from ktui.adapters.common.decoded_text import RecordPart
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.common.formats import format_limit
+from ktui.adapters.records.decoding.decoder import Decoder
+from ktui.adapters.records.decoding.registry_client import RegistryClient, RegistryError
+from ktui.adapters.records.decoding.writer_schema import detect_writer_schema
+from ktui.adapters.records.encoding.topic_encoders import load_matching_encoder
+from ktui.adapters.records.record import Record
+from ktui.adapters.records.resend.draft import ResendDraft
+from ktui.adapters.records.resend.parts import (
     MAX_EDITABLE_BYTES,
     EditablePart,
     read_only_part,

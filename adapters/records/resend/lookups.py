@@ -8,16 +8,16 @@ from contextlib import suppress
 from operator import attrgetter
 from typing import Final, NamedTuple
 
-from ktui._adapters.common.errors import NoResponseError
-from ktui._adapters.records.filters.conditions import KeyIs
-from ktui._adapters.records.filters.filter import Filter
-from ktui._adapters.records.keys import KeyFormat
-from ktui._adapters.records.reading.context import TailContext
-from ktui._adapters.records.reading.record_buffer import RecordQueue
-from ktui._adapters.records.reading.start import TailedCluster, fetch_nearby_records, stream_tail
-from ktui._adapters.records.record import Record
-from ktui._adapters.records.tail_spec import Isolation, TailSpec
-from ktui._adapters.records.tail_start import Offset
+from ktui.adapters.common.errors import NoResponseError
+from ktui.adapters.records.filters.conditions import KeyIs
+from ktui.adapters.records.filters.filter import Filter
+from ktui.adapters.records.keys import KeyFormat
+from ktui.adapters.records.reading.context import TailContext
+from ktui.adapters.records.reading.record_buffer import RecordQueue
+from ktui.adapters.records.reading.start import TailedCluster, fetch_nearby_records, stream_tail
+from ktui.adapters.records.record import Record
+from ktui.adapters.records.tail_spec import Isolation, TailSpec
+from ktui.adapters.records.tail_start import Offset
 
 SCAN_TIMEOUT_S: Final = 5.0
 _MAX_RETAINED: Final = 5

@@ -7,12 +7,12 @@ from dataclasses import field, replace
 from enum import Enum, auto
 from typing import Final
 
-from ktui._adapters.common.decoded_text import DecodedText
-from ktui._adapters.common.exact_json import parse_json, parse_json_last_wins
-from ktui._adapters.common.schema_ids import PREFIX, schema_id
-from ktui._adapters.records.decoding.json_text import compact_json, indent_json, is_json
-from ktui._adapters.records.encoding.part_encoder import PartEncoder
-from ktui._frozen import frozen
+from ktui.adapters.common.decoded_text import DecodedText
+from ktui.adapters.common.exact_json import parse_json, parse_json_last_wins
+from ktui.adapters.common.schema_ids import PREFIX, schema_id
+from ktui.adapters.records.decoding.json_text import compact_json, indent_json, is_json
+from ktui.adapters.records.encoding.part_encoder import PartEncoder
+from ktui.frozen import frozen
 
 MAX_EDITABLE_BYTES: Final = 64 << 10
 """The size of the largest key or value that can be edited. Larger ones are sent unchanged."""

@@ -7,16 +7,16 @@ from collections.abc import Sequence
 from dataclasses import replace
 from typing import Final
 
-from ktui._adapters.common.formats import and_more
-from ktui._adapters.records.decoding.format_sample import FormatSampler
-from ktui._adapters.records.lazy_records import MixedRecords
-from ktui._adapters.records.matching.example_key import EXAMPLE
-from ktui._adapters.records.reading.context import TailContext
-from ktui._adapters.records.reading.record_buffer import RecordBuffer, RecordReceiver
-from ktui._adapters.records.reading.time_order import MAX_HELD_BYTES, TimestampMerger
-from ktui._adapters.records.record import Record
-from ktui._adapters.records.tail_snapshot import StopReason, TailCounts, TailProgress, TailSnapshot, TailState
-from ktui._adapters.records.tail_spec import Delivery, TailSpec
+from ktui.adapters.common.formats import and_more
+from ktui.adapters.records.decoding.format_sample import FormatSampler
+from ktui.adapters.records.lazy_records import MixedRecords
+from ktui.adapters.records.matching.example_key import EXAMPLE
+from ktui.adapters.records.reading.context import TailContext
+from ktui.adapters.records.reading.record_buffer import RecordBuffer, RecordReceiver
+from ktui.adapters.records.reading.time_order import MAX_HELD_BYTES, TimestampMerger
+from ktui.adapters.records.record import Record
+from ktui.adapters.records.tail_snapshot import StopReason, TailCounts, TailProgress, TailSnapshot, TailState
+from ktui.adapters.records.tail_spec import Delivery, TailSpec
 
 _MAX_HELD_TOTAL: Final = 4 * MAX_HELD_BYTES
 _MAX_NOTES: Final = 20

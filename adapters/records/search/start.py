@@ -14,22 +14,22 @@ from dataclasses import replace
 from itertools import cycle
 from typing import Final
 
-from ktui._adapters.client.client import NO_SUCH_TOPIC, KafkaClient
-from ktui._adapters.client.confirmation.confirm import read_confirmed
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.connections.pool import BrokerPool
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.client.requests.metadata.decoder import MetadataDecoder
-from ktui._adapters.client.requests.metadata.request import fetch_metadata
-from ktui._adapters.common.errors import AdapterError, ConfigError
-from ktui._adapters.common.request_errors import kafka_error
-from ktui._adapters.common.steps import run_steps
-from ktui._adapters.records.reading.context import TailContext
-from ktui._adapters.records.reading.delivery import deliver_records
-from ktui._adapters.records.reading.engine import TailEngine
-from ktui._adapters.records.reading.reader import FETCH_TIMEOUT_S
-from ktui._adapters.records.reading.record_buffer import RecordBuffer, RecordQueue
-from ktui._adapters.records.reading.start import (
+from ktui.adapters.client.client import NO_SUCH_TOPIC, KafkaClient
+from ktui.adapters.client.confirmation.confirm import read_confirmed
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.requests.metadata.decoder import MetadataDecoder
+from ktui.adapters.client.requests.metadata.request import fetch_metadata
+from ktui.adapters.common.errors import AdapterError, ConfigError
+from ktui.adapters.common.request_errors import kafka_error
+from ktui.adapters.common.steps import run_steps
+from ktui.adapters.records.reading.context import TailContext
+from ktui.adapters.records.reading.delivery import deliver_records
+from ktui.adapters.records.reading.engine import TailEngine
+from ktui.adapters.records.reading.reader import FETCH_TIMEOUT_S
+from ktui.adapters.records.reading.record_buffer import RecordBuffer, RecordQueue
+from ktui.adapters.records.reading.start import (
     TailedCluster,
     create_topic_lookup,
     fetch_nearby_records,
@@ -37,20 +37,20 @@ from ktui._adapters.records.reading.start import (
     registry_for,
     with_rack,
 )
-from ktui._adapters.records.record import Record
-from ktui._adapters.records.running_tail import OnView
-from ktui._adapters.records.search.context import SearchContext
-from ktui._adapters.records.search.topics import (
+from ktui.adapters.records.record import Record
+from ktui.adapters.records.running_tail import OnView
+from ktui.adapters.records.search.context import SearchContext
+from ktui.adapters.records.search.topics import (
     MAX_FOLLOWED_TOPICS,
     NoMatchingTopicsError,
     is_pattern,
     match_topics,
     split_topic_list,
 )
-from ktui._adapters.records.tail_snapshot import StopReason, TailSnapshot, TailState
-from ktui._adapters.records.tail_spec import TailSpec
+from ktui.adapters.records.tail_snapshot import StopReason, TailSnapshot, TailState
+from ktui.adapters.records.tail_spec import TailSpec
 
-log = logging.getLogger("ktui.adapters.records.search.start")
+log = logging.getLogger(__name__)
 
 _PUBLISH_INTERVAL_S: Final = 0.1
 _MAX_POOLS: Final = 8

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import Final
 
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.common.topic_patterns import matches
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.common.topic_patterns import matches
 
 MAX_SEARCH_TOPICS: Final = 500
 MAX_FOLLOWED_TOPICS: Final = 50

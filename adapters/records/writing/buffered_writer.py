@@ -8,14 +8,14 @@ from collections import deque
 from collections.abc import Callable, Mapping
 from typing import Final, NamedTuple
 
-from ktui._adapters.client.batches.builder import BatchBuilder
-from ktui._adapters.client.producer import Producer, ProducerBatch
-from ktui._adapters.client.types import TopicDescription
-from ktui._adapters.common.concurrency import shielded
-from ktui._adapters.common.errors import AdapterError, UnknownOutcomeError
-from ktui._adapters.records.partitioning.partitioners import DEFAULT_PARTITIONER, partition_for_key
-from ktui._adapters.records.writing.new_records import EMPTY_PRODUCE_RESULT, NewRecord, ProduceResult
-from ktui._adapters.records.writing.record_sizes import JAVA_LIMIT
+from ktui.adapters.client.batches.builder import BatchBuilder
+from ktui.adapters.client.producer import Producer, ProducerBatch
+from ktui.adapters.client.types import TopicDescription
+from ktui.adapters.common.concurrency import shielded
+from ktui.adapters.common.errors import AdapterError, UnknownOutcomeError
+from ktui.adapters.records.partitioning.partitioners import DEFAULT_PARTITIONER, partition_for_key
+from ktui.adapters.records.writing.new_records import EMPTY_PRODUCE_RESULT, NewRecord, ProduceResult
+from ktui.adapters.records.writing.record_sizes import JAVA_LIMIT
 
 BATCH_BYTES: Final = 64 << 10
 _MAX_BUFFERED_BYTES: Final = 16 << 20

@@ -9,15 +9,15 @@ from collections.abc import Callable, Iterable, Iterator, Mapping
 from dataclasses import field
 from typing import TYPE_CHECKING, Any, Final
 
-from ktui._adapters.common.decoded_text import RecordPart
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.common.exact_json import DuplicateFieldError, describe_json_error, parse_json
-from ktui._adapters.common.text_files import UTF_8_BOM, is_utf_16
-from ktui._adapters.records.writing.new_records import Header, NewRecord
-from ktui._frozen import frozen
+from ktui.adapters.common.decoded_text import RecordPart
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.common.exact_json import DuplicateFieldError, describe_json_error, parse_json
+from ktui.adapters.common.text_files import UTF_8_BOM, is_utf_16
+from ktui.adapters.records.writing.new_records import Header, NewRecord
+from ktui.frozen import frozen
 
 if TYPE_CHECKING:
-    from ktui._adapters.records.encoding.topic_encoders import TopicEncoders
+    from ktui.adapters.records.encoding.topic_encoders import TopicEncoders
 
 MAX_LINE_BYTES: Final = 256 << 20
 """The maximum length of an input line. No broker would accept a larger record."""

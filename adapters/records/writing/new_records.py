@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import field
 
-from ktui._frozen import frozen
+from ktui.frozen import frozen
 
 Header = tuple[str, bytes | None]
 

@@ -8,11 +8,11 @@ from dataclasses import replace
 from math import inf
 from typing import Final
 
-from ktui._adapters.client.protocol.topic_settings import topic_settings
-from ktui._adapters.client.types import TopicDescription
-from ktui._adapters.records.partitioning.partitioners import DEFAULT_PARTITIONER, partition_for_key
-from ktui._adapters.records.record import TimestampType
-from ktui._adapters.records.writing.new_records import NewRecord
+from ktui.adapters.client.protocol.topic_settings import topic_settings
+from ktui.adapters.client.types import TopicDescription
+from ktui.adapters.records.partitioning.partitioners import DEFAULT_PARTITIONER, partition_for_key
+from ktui.adapters.records.record import TimestampType
+from ktui.adapters.records.writing.new_records import NewRecord
 
 _RECENT_MS: Final = 3_600_000
 """The age up to which a record gets no warning when the topic's retention is unknown."""

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from typing import Final
 
-from ktui._adapters.client.batches.builder import BATCH_HEADER_BYTES, BatchBuilder
-from ktui._adapters.client.protocol.compression import MAX_DECOMPRESSED_BYTES
-from ktui._adapters.common.errors import RequestError
-from ktui._adapters.records.writing.new_records import NewRecord, line_prefix
-from ktui._frozen import frozen
+from ktui.adapters.client.batches.builder import BATCH_HEADER_BYTES, BatchBuilder
+from ktui.adapters.client.protocol.compression import MAX_DECOMPRESSED_BYTES
+from ktui.adapters.common.errors import RequestError
+from ktui.adapters.records.writing.new_records import NewRecord, line_prefix
+from ktui.frozen import frozen
 
 JAVA_LIMIT: Final = 1 << 20
 """The default max.request.size of Java's producer."""

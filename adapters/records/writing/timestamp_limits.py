@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Final, NamedTuple
 
-from ktui._frozen import frozen
+from ktui.frozen import frozen
 
 _UNLIMITED: Final = 2**63 - 1
 

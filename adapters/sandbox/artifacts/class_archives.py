@@ -18,7 +18,7 @@ from typing import Final
 
 import platformdirs
 
-from ktui._adapters.sandbox.artifacts.java import Java
+from ktui.adapters.sandbox.artifacts.java import Java
 
 _NAME_FILE: Final = "archive-name"
 _RECORDED_FILE: Final = "recorded.archive"

@@ -18,10 +18,10 @@ from typing import Any, Final
 
 import platformdirs
 
-from ktui._adapters.sandbox.errors import MissingExtraError, SandboxError
-from ktui._adapters.sandbox.locked_jars import LockedJar, locked_jars
-from ktui._adapters.sandbox.nodes.lock_files import locked
-from ktui._frozen import frozen
+from ktui.adapters.sandbox.errors import MissingExtraError, SandboxError
+from ktui.adapters.sandbox.locked_jars import LockedJar, locked_jars
+from ktui.adapters.sandbox.nodes.lock_files import locked
+from ktui.frozen import frozen
 
 Progress = Callable[[str], None]
 

@@ -9,8 +9,8 @@ import subprocess
 from pathlib import Path
 from typing import Final
 
-from ktui._adapters.sandbox.errors import MissingExtraError
-from ktui._frozen import frozen
+from ktui.adapters.sandbox.errors import MissingExtraError
+from ktui.frozen import frozen
 
 MIN_JAVA_VERSION: Final = 17
 _VERSION: Final = re.compile(r'version "(?:1\.)?(\d+)')

@@ -13,10 +13,10 @@ from collections.abc import Mapping
 from pathlib import Path
 from typing import Any, Final
 
-from ktui._adapters.sandbox.connect.worker_properties import connect_replication_factor, connector_files_dir
-from ktui._adapters.sandbox.errors import SandboxError
-from ktui._adapters.sandbox.spec import HOST, Role
-from ktui._adapters.sandbox.state import SandboxState
+from ktui.adapters.sandbox.connect.worker_properties import connect_replication_factor, connector_files_dir
+from ktui.adapters.sandbox.errors import SandboxError
+from ktui.adapters.sandbox.spec import HOST, Role
+from ktui.adapters.sandbox.state import SandboxState
 
 TOPIC: Final = "shipments"
 SOURCE: Final = "shipments-from-file"

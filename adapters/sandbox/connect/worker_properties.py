@@ -5,10 +5,10 @@ from __future__ import annotations
 from pathlib import Path
 from typing import Final
 
-from ktui._adapters.sandbox.layout import node_data_dir, role_addresses
-from ktui._adapters.sandbox.properties import properties_text
-from ktui._adapters.sandbox.spec import HOST, Role
-from ktui._adapters.sandbox.state import Node, SandboxState
+from ktui.adapters.sandbox.layout import node_data_dir, role_addresses
+from ktui.adapters.sandbox.properties import properties_text
+from ktui.adapters.sandbox.spec import HOST, Role
+from ktui.adapters.sandbox.state import Node, SandboxState
 
 RELEASE: Final = "connect-4.3.0"
 """The Connect release for brokers of every version. It is separate because the file connectors are not

@@ -5,11 +5,11 @@ from __future__ import annotations
 import signal
 from typing import Final
 
-from ktui._adapters.sandbox.errors import SandboxError
-from ktui._adapters.sandbox.nodes import processes
-from ktui._adapters.sandbox.nodes.processes import ProcessState
-from ktui._adapters.sandbox.nodes.staller import start_staller
-from ktui._adapters.sandbox.state import Node, ProcessIdentity, SandboxState
+from ktui.adapters.sandbox.errors import SandboxError
+from ktui.adapters.sandbox.nodes import processes
+from ktui.adapters.sandbox.nodes.processes import ProcessState
+from ktui.adapters.sandbox.nodes.staller import start_staller
+from ktui.adapters.sandbox.state import Node, ProcessIdentity, SandboxState
 
 _SIGNAL_TIMEOUT_S: Final = 5.0
 

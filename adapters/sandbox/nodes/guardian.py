@@ -1,7 +1,7 @@
 """A helper process that kills a sandbox's servers when the program that started them exits, for any reason.
 
 It reads from a pipe that only that program holds open. Run it as `python -m
-ktui._adapters.sandbox.nodes.guardian DIRECTORY PID STARTED`.
+ktui.adapters.sandbox.nodes.guardian DIRECTORY PID STARTED`.
 """
 
 from __future__ import annotations
@@ -12,10 +12,10 @@ import subprocess
 import sys
 from pathlib import Path
 
-from ktui._adapters.common.relaunch import module_command
-from ktui._adapters.sandbox.errors import SandboxError
-from ktui._adapters.sandbox.nodes import processes
-from ktui._adapters.sandbox.state import ProcessIdentity, load_state
+from ktui.adapters.common.relaunch import module_command
+from ktui.adapters.sandbox.errors import SandboxError
+from ktui.adapters.sandbox.nodes import processes
+from ktui.adapters.sandbox.state import ProcessIdentity, load_state
 
 
 class GuardianPipe:

@@ -7,7 +7,7 @@ import fcntl
 from collections.abc import Callable, Iterator
 from pathlib import Path
 
-from ktui._adapters.common.file_lock import try_lock
+from ktui.adapters.common.file_lock import try_lock
 
 
 @contextlib.contextmanager

@@ -15,10 +15,10 @@ from typing import Final
 
 import platformdirs
 
-from ktui._adapters.sandbox.errors import SandboxError
-from ktui._adapters.sandbox.nodes.lock_files import locked
-from ktui._adapters.sandbox.spec import HOST
-from ktui._adapters.sandbox.state import STATE_FILE
+from ktui.adapters.sandbox.errors import SandboxError
+from ktui.adapters.sandbox.nodes.lock_files import locked
+from ktui.adapters.sandbox.spec import HOST
+from ktui.adapters.sandbox.state import STATE_FILE
 
 FIRST_PORT: Final = 20_000
 LAST_PORT: Final = 29_999

@@ -13,8 +13,8 @@ from enum import Enum, auto
 from pathlib import Path
 from typing import Final
 
-from ktui._adapters.sandbox.state import ProcessIdentity
-from ktui._frozen import frozen
+from ktui.adapters.sandbox.state import ProcessIdentity
+from ktui.frozen import frozen
 
 TERMINATE: Final = signal.SIGTERM
 

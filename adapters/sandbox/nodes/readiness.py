@@ -7,7 +7,7 @@ import socket
 import struct
 from typing import Final
 
-from ktui._adapters.sandbox.spec import HOST
+from ktui.adapters.sandbox.spec import HOST
 
 _TIMEOUT_S: Final = 1.0
 _EMPTY_METADATA_REQUEST: Final = struct.pack(">hhih4si", 3, 1, 1, 4, b"ktui", 0)

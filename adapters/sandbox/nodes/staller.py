@@ -12,9 +12,9 @@ import time
 from pathlib import Path
 from typing import Final
 
-from ktui._adapters.common.relaunch import module_command
-from ktui._adapters.sandbox.nodes import processes
-from ktui._adapters.sandbox.state import ProcessIdentity
+from ktui.adapters.common.relaunch import module_command
+from ktui.adapters.sandbox.nodes import processes
+from ktui.adapters.sandbox.state import ProcessIdentity
 
 _SUSPENDED_S: Final = 0.3
 _RUNNING_S: Final = 0.1

@@ -10,8 +10,8 @@ from datetime import UTC, datetime, timedelta
 from pathlib import Path
 from typing import Final
 
-from ktui._adapters.sandbox.errors import SandboxError
-from ktui._frozen import frozen
+from ktui.adapters.sandbox.errors import SandboxError
+from ktui.frozen import frozen
 
 TIMEOUT_S: Final = 30
 _KEY_OPTIONS: Final = ("-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes")

@@ -9,9 +9,9 @@ from collections.abc import Mapping, Sequence
 from functools import partial
 from typing import Final
 
-from ktui._adapters.sandbox.errors import SandboxError
-from ktui._adapters.sandbox.nodes.processes import wait_for_condition
-from ktui._adapters.sandbox.nodes.readiness import send_frame
+from ktui.adapters.sandbox.errors import SandboxError
+from ktui.adapters.sandbox.nodes.processes import wait_for_condition
+from ktui.adapters.sandbox.nodes.readiness import send_frame
 
 _ITERATIONS: Final = 4_096
 _RETRY_TIMEOUT_S: Final = 30.0

@@ -12,12 +12,12 @@ from collections.abc import Mapping
 from pathlib import Path
 from typing import Any, Final
 
-from ktui._adapters.sandbox.errors import SandboxError
-from ktui._adapters.sandbox.listeners import ADMIN, DIRECTORY, GUEST, MECHANISMS, listener_ports
-from ktui._adapters.sandbox.properties import properties_text
-from ktui._adapters.sandbox.security.authority import CertificateAuthority, CertificateSpec
-from ktui._adapters.sandbox.spec import HOST, ConnectionMethod, Role, SandboxSecurity
-from ktui._adapters.sandbox.state import SandboxState
+from ktui.adapters.sandbox.errors import SandboxError
+from ktui.adapters.sandbox.listeners import ADMIN, DIRECTORY, GUEST, MECHANISMS, listener_ports
+from ktui.adapters.sandbox.properties import properties_text
+from ktui.adapters.sandbox.security.authority import CertificateAuthority, CertificateSpec
+from ktui.adapters.sandbox.spec import HOST, ConnectionMethod, Role, SandboxSecurity
+from ktui.adapters.sandbox.state import SandboxState
 
 _PASSWORDS_FILE: Final = "passwords.json"
 """The file that is written last, so its presence shows that the directory is complete."""

@@ -9,24 +9,24 @@ from functools import partial
 from math import inf
 from typing import TYPE_CHECKING, Final, Protocol
 
-from ktui._adapters.client.connections.blocking.policy import Reach
-from ktui._adapters.common.concurrency import shielded
-from ktui._adapters.common.errors import AdapterError, ConnectError, ConnectStep
-from ktui._adapters.zookeeper.configs.discovery import CLOSED, find_server, probe_tls_ports
-from ktui._adapters.zookeeper.configs.route import (
+from ktui.adapters.client.connections.blocking.policy import Reach
+from ktui.adapters.common.concurrency import shielded
+from ktui.adapters.common.errors import AdapterError, ConnectError, ConnectStep
+from ktui.adapters.zookeeper.configs.discovery import CLOSED, find_server, probe_tls_ports
+from ktui.adapters.zookeeper.configs.route import (
     NO_ACCESS_RETRY_S,
     Cause,
     DialFailure,
     RouteRecord,
     RouteState,
 )
-from ktui._adapters.zookeeper.connection.ensemble import Ensemble
-from ktui._adapters.zookeeper.connection.protocol import SessionState, ZkSession
-from ktui._adapters.zookeeper.connection.srvr import SrvrQuery
-from ktui._adapters.zookeeper.connection.zk_config import ZkConfig
+from ktui.adapters.zookeeper.connection.ensemble import Ensemble
+from ktui.adapters.zookeeper.connection.protocol import SessionState, ZkSession
+from ktui.adapters.zookeeper.connection.srvr import SrvrQuery
+from ktui.adapters.zookeeper.connection.zk_config import ZkConfig
 
 if TYPE_CHECKING:
-    from ktui._adapters.zookeeper.source import ZooKeeperSource
+    from ktui.adapters.zookeeper.source import ZooKeeperSource
 
 RESPONSE_TIMEOUT_S: Final = 4.0
 _CONNECT_S: Final = 1.0
@@ -256,8 +256,8 @@ class DiscoveredAccess:
 
     async def _open(self, servers: Sequence[SrvrQuery]) -> DialFailure | None:
         # Imported late, because a run that reaches no server does not need kazoo.
-        from ktui._adapters.zookeeper.cluster_lookup import read_registrations
-        from ktui._adapters.zookeeper.connection.session import KazooSession
+        from ktui.adapters.zookeeper.cluster_lookup import read_registrations
+        from ktui.adapters.zookeeper.connection.session import KazooSession
 
         addresses = tuple(query.address for query in servers)
         session = KazooSession(Ensemble(addresses, self.ensemble.chroot), self._config)

@@ -8,15 +8,15 @@ import random
 from collections.abc import Callable, Iterable, Sequence
 from typing import Final
 
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.client.requests.config_reader import Configs
-from ktui._adapters.common import daemon_thread
-from ktui._adapters.common.addresses import is_loopback
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.zookeeper.configs.route import Cause, DialFailure
-from ktui._adapters.zookeeper.connection.ensemble import Ensemble, parse_ensemble
-from ktui._adapters.zookeeper.connection.srvr import SrvrQuery
-from ktui._adapters.zookeeper.connection.zk_config import ZkConfig
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.requests.config_reader import Configs
+from ktui.adapters.common import daemon_thread
+from ktui.adapters.common.addresses import is_loopback
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.zookeeper.configs.route import Cause, DialFailure
+from ktui.adapters.zookeeper.connection.ensemble import Ensemble, parse_ensemble
+from ktui.adapters.zookeeper.connection.srvr import SrvrQuery
+from ktui.adapters.zookeeper.connection.zk_config import ZkConfig
 
 _CONNECT: Final = "zookeeper.connect"
 _TLS: Final = "zookeeper.ssl.client.enable"

@@ -7,10 +7,10 @@ import time
 from collections.abc import Collection, Mapping
 from typing import Any, NamedTuple
 
-from ktui._adapters.client.requests.config_reader import Configs, ConfigsByTopic
-from ktui._adapters.client.requests.config_values import ConfigSource, ConfigType, ConfigValue
-from ktui._adapters.common.errors import AuthorizationError, RequestError
-from ktui._adapters.zookeeper.configs.stored import StoredDocument
+from ktui.adapters.client.requests.config_reader import Configs, ConfigsByTopic
+from ktui.adapters.client.requests.config_values import ConfigSource, ConfigType, ConfigValue
+from ktui.adapters.common.errors import AuthorizationError, RequestError
+from ktui.adapters.zookeeper.configs.stored import StoredDocument
 
 
 class LastValue(NamedTuple):

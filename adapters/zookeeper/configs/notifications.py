@@ -5,10 +5,10 @@ from __future__ import annotations
 from contextlib import suppress
 from typing import Final
 
-from ktui._adapters.common.errors import AuthorizationError
-from ktui._adapters.zookeeper.connection.protocol import ZkSession
-from ktui._adapters.zookeeper.connection.wire import decode_nodes
-from ktui._adapters.zookeeper.decode import CONFIG_CHANGES, UnreadableNodeError, parse_json_object
+from ktui.adapters.common.errors import AuthorizationError
+from ktui.adapters.zookeeper.connection.protocol import ZkSession
+from ktui.adapters.zookeeper.connection.wire import decode_nodes
+from ktui.adapters.zookeeper.decode import CONFIG_CHANGES, UnreadableNodeError, parse_json_object
 
 _MAX_PER_READ: Final = 500
 

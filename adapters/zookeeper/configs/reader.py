@@ -10,49 +10,49 @@ from functools import partial
 from math import inf
 from typing import TYPE_CHECKING, Final, TypeVar
 
-from ktui._adapters.client.connections.blocking.policy import (
+from ktui.adapters.client.connections.blocking.policy import (
     PURPOSE,
     DeniedByPolicyError,
     Purpose,
     Reach,
     Role,
 )
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.client.connections.link import Link
-from ktui._adapters.client.connections.pool import AnyLink, BrokerPool, NodeLink
-from ktui._adapters.client.random_broker import RandomBroker, live_brokers
-from ktui._adapters.client.requests.broker_configs import describe_broker_config_entries
-from ktui._adapters.client.requests.config_reader import Configs, ConfigsByTopic, convert_configs, from_broker
-from ktui._adapters.client.requests.config_values import config_values
-from ktui._adapters.client.requests.topic_defaults import BROKER_KEYS, topic_defaults
-from ktui._adapters.client.requests.topic_settings import fetch_config_values
-from ktui._adapters.cluster.model import MIN_ISR
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.errors import AdapterError, AuthorizationError, FailureKind, RequestError
-from ktui._adapters.zookeeper.configs.access import (
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.connections.pool import AnyLink, BrokerPool, NodeLink
+from ktui.adapters.client.random_broker import RandomBroker, live_brokers
+from ktui.adapters.client.requests.broker_configs import describe_broker_config_entries
+from ktui.adapters.client.requests.config_reader import Configs, ConfigsByTopic, convert_configs, from_broker
+from ktui.adapters.client.requests.config_values import config_values
+from ktui.adapters.client.requests.topic_defaults import BROKER_KEYS, topic_defaults
+from ktui.adapters.client.requests.topic_settings import fetch_config_values
+from ktui.adapters.cluster.model import MIN_ISR
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import AdapterError, AuthorizationError, FailureKind, RequestError
+from ktui.adapters.zookeeper.configs.access import (
     RESPONSE_TIMEOUT_S,
     DiscoveredAccess,
     EnsembleAccess,
     SourceAccess,
 )
-from ktui._adapters.zookeeper.configs.discovery import (
+from ktui.adapters.zookeeper.configs.discovery import (
     DISCOVERY_KEYS,
     discovered_ensemble,
     may_discover,
     requires_tls,
 )
-from ktui._adapters.zookeeper.configs.last_values import LastValues
-from ktui._adapters.zookeeper.configs.notifications import ChangeNotifications
-from ktui._adapters.zookeeper.configs.route import may_seem_down
-from ktui._adapters.zookeeper.configs.stored import StoredDocument
-from ktui._adapters.zookeeper.configs.znodes import read_topic_configs
-from ktui._adapters.zookeeper.connection.ensemble import parse_ensemble
-from ktui._adapters.zookeeper.connection.protocol import ZkSession
-from ktui._adapters.zookeeper.connection.zk_config import ZkConfig, load_target_zk_config
-from ktui._adapters.zookeeper.decode import BROKER_IDS, CONTROLLER, ControllerNode, parse_controller
+from ktui.adapters.zookeeper.configs.last_values import LastValues
+from ktui.adapters.zookeeper.configs.notifications import ChangeNotifications
+from ktui.adapters.zookeeper.configs.route import may_seem_down
+from ktui.adapters.zookeeper.configs.stored import StoredDocument
+from ktui.adapters.zookeeper.configs.znodes import read_topic_configs
+from ktui.adapters.zookeeper.connection.ensemble import parse_ensemble
+from ktui.adapters.zookeeper.connection.protocol import ZkSession
+from ktui.adapters.zookeeper.connection.zk_config import ZkConfig, load_target_zk_config
+from ktui.adapters.zookeeper.decode import BROKER_IDS, CONTROLLER, ControllerNode, parse_controller
 
 if TYPE_CHECKING:
-    from ktui._adapters.zookeeper.source import ZooKeeperSource
+    from ktui.adapters.zookeeper.source import ZooKeeperSource
 
 T = TypeVar("T")
 

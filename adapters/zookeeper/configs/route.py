@@ -7,8 +7,8 @@ from enum import StrEnum
 from math import inf
 from typing import Final, NamedTuple
 
-from ktui._adapters.client.connections.blocking.policy import OUTAGE_WAIT_HOURS
-from ktui._adapters.zookeeper.configs.stored import StoredDocument, digest
+from ktui.adapters.client.connections.blocking.policy import OUTAGE_WAIT_HOURS
+from ktui.adapters.zookeeper.configs.stored import StoredDocument, digest
 
 NO_ACCESS_RETRY_S: Final = 600.0
 _LEGACY: Final = "reach"

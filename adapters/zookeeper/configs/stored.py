@@ -11,10 +11,10 @@ from typing import Any, Final
 
 import platformdirs
 
-from ktui._adapters.client.connections.blocking.slots import FileLock
-from ktui._adapters.common.atomic_file import write_atomically
+from ktui.adapters.client.connections.blocking.slots import FileLock
+from ktui.adapters.common.atomic_file import write_atomically
 
-log = logging.getLogger("ktui.adapters.zookeeper._configs.stored")
+log = logging.getLogger(__name__)
 
 _FORMAT: Final = 1
 _CLOCK_SKEW_S: Final = 300.0

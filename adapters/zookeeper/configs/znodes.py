@@ -6,13 +6,13 @@ import asyncio
 from collections.abc import Sequence
 from typing import Final
 
-from ktui._adapters.client.protocol.error_codes import ErrorCode, error_for_code
-from ktui._adapters.client.requests.config_reader import Configs, ConfigsByTopic
-from ktui._adapters.client.requests.topic_defaults import with_overrides
-from ktui._adapters.common.errors import AuthorizationError, RequestError
-from ktui._adapters.zookeeper.connection.protocol import ZkSession
-from ktui._adapters.zookeeper.connection.wire import NO_AUTH, NO_NODE, ZNode, decode_nodes
-from ktui._adapters.zookeeper.decode import CONFIG, TOPICS, UnreadableNodeError, parse_config_overrides
+from ktui.adapters.client.protocol.error_codes import ErrorCode, error_for_code
+from ktui.adapters.client.requests.config_reader import Configs, ConfigsByTopic
+from ktui.adapters.client.requests.topic_defaults import with_overrides
+from ktui.adapters.common.errors import AuthorizationError, RequestError
+from ktui.adapters.zookeeper.connection.protocol import ZkSession
+from ktui.adapters.zookeeper.connection.wire import NO_AUTH, NO_NODE, ZNode, decode_nodes
+from ktui.adapters.zookeeper.decode import CONFIG, TOPICS, UnreadableNodeError, parse_config_overrides
 
 _BATCH: Final = 250
 _OVERRIDES: Final = f"{CONFIG}/topics"

@@ -14,13 +14,13 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Final
 
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.errors import ConnectError, ConnectStep, FailureKind, ZooKeeperConnectError
-from ktui._adapters.common.formats import counted
-from ktui._adapters.common.open_files import is_out_of_files
-from ktui._adapters.tunnels.sockets import enable_nodelay
-from ktui._adapters.tunnels.tunnel import Tunnel, TunnelError
-from ktui._adapters.zookeeper.connection.buffered_socket import BufferedSocket
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import ConnectError, ConnectStep, FailureKind, ZooKeeperConnectError
+from ktui.adapters.common.formats import counted
+from ktui.adapters.common.open_files import is_out_of_files
+from ktui.adapters.tunnels.sockets import enable_nodelay
+from ktui.adapters.tunnels.tunnel import Tunnel, TunnelError
+from ktui.adapters.zookeeper.connection.buffered_socket import BufferedSocket
 
 _STEP_ORDER: Final = list(ConnectStep)
 CONNECT_TIMEOUT_S: Final = 3.0

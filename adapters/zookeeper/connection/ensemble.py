@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from typing import Final
 
-from ktui._adapters.common.addresses import Address, parse_addresses, split_addresses
-from ktui._adapters.common.errors import ConfigError
-from ktui._frozen import frozen
+from ktui.adapters.common.addresses import Address, parse_addresses, split_addresses
+from ktui.adapters.common.errors import ConfigError
+from ktui.frozen import frozen
 
 DEFAULT_PORT: Final = 2181
 _HAS_CREDENTIALS: Final = "invalid address; expected HOST:PORT/CHROOT, without a login"

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from typing import Final
 
-from ktui._adapters.common.errors import (
+from ktui.adapters.common.errors import (
     AdapterError,
     AuthorizationError,
     NoResponseError,
@@ -15,7 +15,7 @@ from ktui._adapters.common.errors import (
     ProtocolError,
     RequestError,
 )
-from ktui._adapters.zookeeper.connection.wire import NO_AUTH, UNIMPLEMENTED
+from ktui.adapters.zookeeper.connection.wire import NO_AUTH, UNIMPLEMENTED
 
 CONNECTION_CODES: Final = frozenset({-4, -7, -112, -115, -116, -118, -119})
 """The codes for connection loss, timeout, expired session, failed authentication, closing, moved session and

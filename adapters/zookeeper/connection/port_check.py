@@ -9,10 +9,10 @@ from collections.abc import Callable
 from contextlib import suppress
 from typing import Final
 
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.errors import FailureKind
-from ktui._adapters.tunnels.tunnel import Tunnel, TunnelError
-from ktui._adapters.zookeeper.connection.attempts import CONNECT_TIMEOUT_S, dial
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import FailureKind
+from ktui.adapters.tunnels.tunnel import Tunnel, TunnelError
+from ktui.adapters.zookeeper.connection.attempts import CONNECT_TIMEOUT_S, dial
 
 _RELAY_WAIT_S: Final = 1.0
 """The time that a relay gets to fail. A TLS server sends nothing first, so each successful check takes this long."""

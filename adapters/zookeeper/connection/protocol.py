@@ -6,10 +6,10 @@ from collections.abc import Callable, Sequence
 from enum import StrEnum
 from typing import Protocol
 
-from ktui._adapters.common.errors import ConnectError
-from ktui._adapters.zookeeper.connection.ensemble import Ensemble
-from ktui._adapters.zookeeper.connection.wire import ZNode
-from ktui._adapters.zookeeper.connection.zk_config import ZkConfig
+from ktui.adapters.common.errors import ConnectError
+from ktui.adapters.zookeeper.connection.ensemble import Ensemble
+from ktui.adapters.zookeeper.connection.wire import ZNode
+from ktui.adapters.zookeeper.connection.zk_config import ZkConfig
 
 
 class SessionState(StrEnum):

@@ -7,10 +7,10 @@ from abc import ABC, abstractmethod
 from collections.abc import Sequence
 from typing import Final
 
-from ktui._adapters.common.errors import AuthorizationError, NoResponseError, NotSupportedError
-from ktui._adapters.zookeeper.connection.ensemble import Ensemble
-from ktui._adapters.zookeeper.connection.protocol import SessionState
-from ktui._adapters.zookeeper.connection.wire import (
+from ktui.adapters.common.errors import AuthorizationError, NoResponseError, NotSupportedError
+from ktui.adapters.zookeeper.connection.ensemble import Ensemble
+from ktui.adapters.zookeeper.connection.protocol import SessionState
+from ktui.adapters.zookeeper.connection.wire import (
     NO_AUTH,
     NO_NODE,
     AddWatch,

@@ -6,11 +6,11 @@ import asyncio
 from functools import partial
 from typing import Final, NamedTuple
 
-from ktui._adapters.common import daemon_thread
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.zookeeper.connection.ensemble import Ensemble
-from ktui._adapters.zookeeper.connection.srvr import SrvrQuery
-from ktui._adapters.zookeeper.connection.zk_config import ZkConfig
+from ktui.adapters.common import daemon_thread
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.zookeeper.connection.ensemble import Ensemble
+from ktui.adapters.zookeeper.connection.srvr import SrvrQuery
+from ktui.adapters.zookeeper.connection.zk_config import ZkConfig
 
 NO_QUORUM: Final = "running, but not in a quorum"
 

@@ -32,9 +32,9 @@ from kazoo.protocol.serialization import Exists, GetChildren2, GetData
 from kazoo.protocol.states import KazooState, KeeperState, WatchedEvent
 from kazoo.retry import KazooRetry
 
-from ktui._adapters.common import daemon_thread
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.errors import (
+from ktui.adapters.common import daemon_thread
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import (
     AdapterError,
     AuthorizationError,
     ConnectError,
@@ -43,14 +43,14 @@ from ktui._adapters.common.errors import (
     NoResponseError,
     ZooKeeperConnectError,
 )
-from ktui._adapters.zookeeper.connection.attempts import ConnectAttempts
-from ktui._adapters.zookeeper.connection.buffered_socket import BufferedSocket, SocketSelector
-from ktui._adapters.zookeeper.connection.ensemble import Ensemble
-from ktui._adapters.zookeeper.connection.errors import translate_zookeeper_error
-from ktui._adapters.zookeeper.connection.loop_bridge import ChangedPaths, LoopAsyncResult, resolve_future
-from ktui._adapters.zookeeper.connection.protocol import SessionState
-from ktui._adapters.zookeeper.connection.reads import ZNodeReader
-from ktui._adapters.zookeeper.connection.wire import (
+from ktui.adapters.zookeeper.connection.attempts import ConnectAttempts
+from ktui.adapters.zookeeper.connection.buffered_socket import BufferedSocket, SocketSelector
+from ktui.adapters.zookeeper.connection.ensemble import Ensemble
+from ktui.adapters.zookeeper.connection.errors import translate_zookeeper_error
+from ktui.adapters.zookeeper.connection.loop_bridge import ChangedPaths, LoopAsyncResult, resolve_future
+from ktui.adapters.zookeeper.connection.protocol import SessionState
+from ktui.adapters.zookeeper.connection.reads import ZNodeReader
+from ktui.adapters.zookeeper.connection.wire import (
     NO_AUTH,
     NO_NODE,
     READ_REQUESTS,
@@ -58,12 +58,12 @@ from ktui._adapters.zookeeper.connection.wire import (
     MultiRead,
     decode_watch_path,
 )
-from ktui._adapters.zookeeper.connection.zk_config import NO_ZK_CONFIG, ZkConfig
-from ktui._adapters.zookeeper.connection.zk_sasl import ZkSasl
+from ktui.adapters.zookeeper.connection.zk_config import NO_ZK_CONFIG, ZkConfig
+from ktui.adapters.zookeeper.connection.zk_sasl import ZkSasl
 
 logging.getLogger("kazoo").addHandler(logging.NullHandler())
 logging.getLogger("kazoo").setLevel(logging.ERROR)  # Each failed attempt is already shown as a fault.
-log = logging.getLogger("ktui.adapters.zookeeper.connection.session")
+log = logging.getLogger(__name__)
 
 CLOSE_TIMEOUT_S: Final = 0.3
 """The longest time that closing a session waits for the server."""

@@ -7,12 +7,12 @@ import socket
 import time
 from typing import Final
 
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.errors import ConnectStep, FailureKind
-from ktui._adapters.tunnels.tunnel import TunnelError
-from ktui._adapters.zookeeper.connection.attempts import CONNECT_TIMEOUT_S, describe_dial_error, dial
-from ktui._adapters.zookeeper.connection.port_check import check_port
-from ktui._adapters.zookeeper.connection.zk_config import ZkConfig
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import ConnectStep, FailureKind
+from ktui.adapters.tunnels.tunnel import TunnelError
+from ktui.adapters.zookeeper.connection.attempts import CONNECT_TIMEOUT_S, describe_dial_error, dial
+from ktui.adapters.zookeeper.connection.port_check import check_port
+from ktui.adapters.zookeeper.connection.zk_config import ZkConfig
 
 _MODE: Final = re.compile(rb"^Mode: ([a-z-]+)$", re.MULTILINE)
 _MAX_RESPONSE_BYTES: Final = 1 << 14

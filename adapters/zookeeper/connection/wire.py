@@ -12,9 +12,9 @@ from struct import Struct
 from struct import error as struct_error
 from typing import ClassVar, Final, NamedTuple
 
-from ktui._adapters.common.errors import ProtocolError
-from ktui._adapters.zookeeper.interned import Interned
-from ktui._frozen import frozen
+from ktui.adapters.common.errors import ProtocolError
+from ktui.adapters.zookeeper.interned import Interned
+from ktui.frozen import frozen
 
 GET_DATA: Final = 4
 EXISTS: Final = 3

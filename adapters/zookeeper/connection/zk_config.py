@@ -14,26 +14,26 @@ from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Final
 
-from ktui._adapters.authentication.jaas import LoginModule, format_jaas
-from ktui._adapters.authentication.key_stores import StoreOptions, StorePurpose, read_store
-from ktui._adapters.authentication.security import TlsSettings
-from ktui._adapters.authentication.tls import create_ssl_context
-from ktui._adapters.authentication.tls_restrictions import TlsRestrictions, parse_restrictions
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.common.java_properties import (
+from ktui.adapters.authentication.jaas import LoginModule, format_jaas
+from ktui.adapters.authentication.key_stores import StoreOptions, StorePurpose, read_store
+from ktui.adapters.authentication.security import TlsSettings
+from ktui.adapters.authentication.tls import create_ssl_context
+from ktui.adapters.authentication.tls_restrictions import TlsRestrictions, parse_restrictions
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.common.java_properties import (
     PropertyEntry,
     normalize_key,
     normalize_value,
     read_properties,
 )
-from ktui._adapters.common.secret import Secret
-from ktui._adapters.common.text_files import read_text
-from ktui._adapters.tunnels.tunnel import Tunnel
-from ktui._adapters.zookeeper.connection.zk_sasl import INLINE, ZkSasl, parse_zk_sasl, unusable_reason
-from ktui._frozen import frozen
+from ktui.adapters.common.secret import Secret
+from ktui.adapters.common.text_files import read_text
+from ktui.adapters.tunnels.tunnel import Tunnel
+from ktui.adapters.zookeeper.connection.zk_sasl import INLINE, ZkSasl, parse_zk_sasl, unusable_reason
+from ktui.frozen import frozen
 
 if TYPE_CHECKING:
-    from ktui._adapters.client.connections.config import ConnectionConfig
+    from ktui.adapters.client.connections.config import ConnectionConfig
 
 _TRUE: Final = frozenset({"true"})
 _TRUST_STORE: Final = "zookeeper.ssl.truststore.location"
@@ -115,7 +115,7 @@ def load_target_zk_config(target: ConnectionConfig) -> ZkConfig:
     """Return the settings from `--zk-config`, or else from `--server-config`. Raises ConfigError."""
     if target.zk_config or not target.server_config:
         return load_zk_config(target.zk_config, target.via)
-    from ktui._adapters.authentication.server_properties import ServerProperties
+    from ktui.adapters.authentication.server_properties import ServerProperties
 
     server = ServerProperties(target.server_config)
     entries, module = server.zookeeper_tls(), server.zookeeper_login()

@@ -11,12 +11,12 @@ from collections.abc import Mapping
 from importlib.util import find_spec
 from typing import Final
 
-from ktui._adapters.authentication.jaas import LoginModule, parse_jaas
-from ktui._adapters.authentication.jaas_file import read_login_module
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.common.extras import requires_extra
-from ktui._adapters.common.secret import Secret
-from ktui._frozen import frozen
+from ktui.adapters.authentication.jaas import LoginModule, parse_jaas
+from ktui.adapters.authentication.jaas_file import read_login_module
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.common.extras import requires_extra
+from ktui.adapters.common.secret import Secret
+from ktui.frozen import frozen
 
 INLINE: Final = "zookeeper.sasl.jaas.config"
 FILE: Final = "zookeeper.java.security.auth.login.config"

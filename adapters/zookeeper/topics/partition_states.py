@@ -14,12 +14,12 @@ from functools import lru_cache
 from struct import Struct
 from typing import Final, NamedTuple
 
-from ktui._adapters.cluster.partitions import NO_LEADER, NOT_LOADED
-from ktui._adapters.cluster.replica_sets import EMPTY_REPLICA_SET
-from ktui._adapters.zookeeper.connection.wire import END, NO_NODE, decode_nodes
-from ktui._adapters.zookeeper.decode import UnreadableNodeError, parse_integer, parse_json_object
-from ktui._adapters.zookeeper.interned import Interned
-from ktui._adapters.zookeeper.topics.topic_nodes import (
+from ktui.adapters.cluster.partitions import NO_LEADER, NOT_LOADED
+from ktui.adapters.cluster.replica_sets import EMPTY_REPLICA_SET
+from ktui.adapters.zookeeper.connection.wire import END, NO_NODE, decode_nodes
+from ktui.adapters.zookeeper.decode import UnreadableNodeError, parse_integer, parse_json_object
+from ktui.adapters.zookeeper.interned import Interned
+from ktui.adapters.zookeeper.topics.topic_nodes import (
     INT32_LIMIT,
     InvalidNodeValueError,
     parse_replica_set,

@@ -6,8 +6,8 @@ import asyncio
 from collections import deque
 from typing import Final
 
-from ktui._adapters.zookeeper.connection.protocol import ZkSession
-from ktui._adapters.zookeeper.topics.topic_records import NodesRequest
+from ktui.adapters.zookeeper.connection.protocol import ZkSession
+from ktui.adapters.zookeeper.topics.topic_records import NodesRequest
 
 MAX_IN_FLIGHT: Final = 3
 """The limit of concurrent requests. The server works while ktui decodes, and brokers' requests never wait long."""

@@ -11,12 +11,12 @@ from collections.abc import Iterable, Mapping, Sequence
 from functools import lru_cache
 from typing import Final
 
-from ktui._adapters.cluster.reassigning import AddingReplicas
-from ktui._adapters.cluster.replica_sets import EMPTY_REPLICA_SET, intern_replicas, lookup_replicas
-from ktui._adapters.zookeeper.connection.wire import ZNode
-from ktui._adapters.zookeeper.decode import TOPICS, UnreadableNodeError, parse_json_object, parse_topic_id
-from ktui._adapters.zookeeper.interned import Interned
-from ktui._frozen import frozen
+from ktui.adapters.cluster.reassigning import AddingReplicas
+from ktui.adapters.cluster.replica_sets import EMPTY_REPLICA_SET, intern_replicas, lookup_replicas
+from ktui.adapters.zookeeper.connection.wire import ZNode
+from ktui.adapters.zookeeper.decode import TOPICS, UnreadableNodeError, parse_json_object, parse_topic_id
+from ktui.adapters.zookeeper.interned import Interned
+from ktui.frozen import frozen
 
 MAX_PARTITIONS: Final = 1_000_000
 """The limit of partitions per topic. A znode that claims more is treated as corrupt, to protect memory."""

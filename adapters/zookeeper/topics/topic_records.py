@@ -6,13 +6,13 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, field
 from typing import Final, NamedTuple
 
-from ktui._adapters.cluster.events import TopicState
-from ktui._adapters.cluster.partitions import count_partitions
-from ktui._adapters.cluster.reassigning import AddingReplicas
-from ktui._adapters.cluster.topic_names import INTERNAL_TOPICS
-from ktui._adapters.zookeeper.decode import TOPICS
-from ktui._adapters.zookeeper.interned import Interned
-from ktui._frozen import frozen
+from ktui.adapters.cluster.events import TopicState
+from ktui.adapters.cluster.partitions import count_partitions
+from ktui.adapters.cluster.reassigning import AddingReplicas
+from ktui.adapters.cluster.topic_names import INTERNAL_TOPICS
+from ktui.adapters.zookeeper.decode import TOPICS
+from ktui.adapters.zookeeper.interned import Interned
+from ktui.frozen import frozen
 
 NODES_PER_REQUEST: Final = 2_000
 """The size of one request. It takes a server about 6 ms, and is far below its 1 MB limit even with long names."""

@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Collection
 from typing import Final
 
-from ktui._adapters.cluster.events import TopicsReplaced, TopicState
-from ktui._adapters.zookeeper.reporter import SourceReporter, zookeeper_stamp
-from ktui._adapters.zookeeper.topics.topic_store import ReadOutcome
+from ktui.adapters.cluster.events import TopicsReplaced, TopicState
+from ktui.adapters.zookeeper.reporter import SourceReporter, zookeeper_stamp
+from ktui.adapters.zookeeper.topics.topic_store import ReadOutcome
 
 MAX_EVENTS_PER_RESPONSE: Final = 32
 """The limit of events per response. Each event has one timestamp, and a burst can change thousands of topics."""

@@ -14,15 +14,15 @@ from functools import lru_cache
 from operator import ge
 from typing import Final
 
-from ktui._adapters.cluster.events import TopicState
-from ktui._adapters.cluster.partitions import NOT_LOADED, Column, column, count_partitions, raw_column
-from ktui._adapters.cluster.replica_sets import EMPTY_REPLICA_SET
-from ktui._adapters.common.errors import ProtocolError
-from ktui._adapters.zookeeper.connection.wire import NO_NODE, ZNode, decode_node_batch
-from ktui._adapters.zookeeper.decode import UnreadableNodeError
-from ktui._adapters.zookeeper.topics.partition_states import PartitionStateColumns, decode_partition_states
-from ktui._adapters.zookeeper.topics.topic_nodes import TopicNode, parse_topic_node, require_data
-from ktui._adapters.zookeeper.topics.topic_records import (
+from ktui.adapters.cluster.events import TopicState
+from ktui.adapters.cluster.partitions import NOT_LOADED, Column, column, count_partitions, raw_column
+from ktui.adapters.cluster.replica_sets import EMPTY_REPLICA_SET
+from ktui.adapters.common.errors import ProtocolError
+from ktui.adapters.zookeeper.connection.wire import NO_NODE, ZNode, decode_node_batch
+from ktui.adapters.zookeeper.decode import UnreadableNodeError
+from ktui.adapters.zookeeper.topics.partition_states import PartitionStateColumns, decode_partition_states
+from ktui.adapters.zookeeper.topics.topic_nodes import TopicNode, parse_topic_node, require_data
+from ktui.adapters.zookeeper.topics.topic_records import (
     NODES_PER_REQUEST,
     KnownTopic,
     NodeGroup,

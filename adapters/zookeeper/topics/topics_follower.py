@@ -15,23 +15,23 @@ from collections.abc import AsyncGenerator, Awaitable, Callable, Collection, Ite
 from contextlib import aclosing
 from typing import Final, NamedTuple
 
-from ktui._adapters.common.errors import AuthorizationError
-from ktui._adapters.common.gc_tuning import MIN_OBJECTS_TO_FREEZE, freeze_allocations
-from ktui._adapters.zookeeper.connection.protocol import ZkSession
-from ktui._adapters.zookeeper.connection.wire import NO_NODE, decode_nodes
-from ktui._adapters.zookeeper.decode import (
+from ktui.adapters.common.errors import AuthorizationError
+from ktui.adapters.common.gc_tuning import MIN_OBJECTS_TO_FREEZE, freeze_allocations
+from ktui.adapters.zookeeper.connection.protocol import ZkSession
+from ktui.adapters.zookeeper.connection.wire import NO_NODE, decode_nodes
+from ktui.adapters.zookeeper.decode import (
     CLUSTER_ID,
     DELETE_TOPICS,
     TOPICS,
     UnreadableNodeError,
     parse_cluster_id,
 )
-from ktui._adapters.zookeeper.reporter import SourceReporter, summarize_unreadable
-from ktui._adapters.zookeeper.sorting import sort_incrementally
-from ktui._adapters.zookeeper.topics.pipeline import MAX_IN_FLIGHT, ReadPipeline
-from ktui._adapters.zookeeper.topics.topic_records import NODES_PER_REQUEST, NodesRequest
-from ktui._adapters.zookeeper.topics.topic_reporter import TopicReporter
-from ktui._adapters.zookeeper.topics.topic_store import TopicStore
+from ktui.adapters.zookeeper.reporter import SourceReporter, summarize_unreadable
+from ktui.adapters.zookeeper.sorting import sort_incrementally
+from ktui.adapters.zookeeper.topics.pipeline import MAX_IN_FLIGHT, ReadPipeline
+from ktui.adapters.zookeeper.topics.topic_records import NODES_PER_REQUEST, NodesRequest
+from ktui.adapters.zookeeper.topics.topic_reporter import TopicReporter
+from ktui.adapters.zookeeper.topics.topic_store import TopicStore
 
 _TOPIC_DEPTH: Final = TOPICS.count("/") + 1
 _STATE_DEPTH: Final = _TOPIC_DEPTH + 3

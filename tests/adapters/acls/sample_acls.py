@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from ktui._adapters.acls.model import AclEntry, AclPatternType, Permission, ResourceKind
+from ktui.adapters.acls.model import AclEntry, AclPatternType, Permission, ResourceKind
 
 ALICE, BOB, ALL_USERS = "User:alice", "User:bob", "User:*"
 

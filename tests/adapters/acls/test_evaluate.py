@@ -4,16 +4,16 @@ from itertools import product
 
 import pytest
 
-from ktui._adapters.acls.evaluate import (
+from ktui.adapters.acls.evaluate import (
     IMPLIED_BY,
     OPERATIONS,
     AccessDecision,
     evaluate_access,
     evaluate_all_operations,
 )
-from ktui._adapters.acls.model import ALL_OPERATIONS, AclEntry, AclPatternType, Permission, ResourceKind
-from ktui._adapters.client.protocol.acl_operation import AclOperation
-from ktui._tui.text.access import access_label
+from ktui.adapters.acls.model import ALL_OPERATIONS, AclEntry, AclPatternType, Permission, ResourceKind
+from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.tui.text.access import access_label
 from tests.adapters.acls.sample_acls import ALICE, ALL_USERS, BOB, make_acl
 
 

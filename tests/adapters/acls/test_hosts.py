@@ -4,14 +4,14 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._adapters.acls.evaluate import AccessDecision, evaluate_access
-from ktui._adapters.acls.hosts import cluster_supports_cidr, host_matches
-from ktui._adapters.acls.model import Permission, ResourceKind
-from ktui._adapters.changes.acls.ineffective_acls import ineffective_acl_warnings
-from ktui._adapters.client.protocol.acl_operation import AclOperation
-from ktui._adapters.cluster.compatible import KAFKA_COMPATIBLE
-from ktui._adapters.cluster.model import Broker, BrokerState, ClusterSnapshot, Mode
-from ktui._tui.cli.acls.reading import verdict_document
+from ktui.adapters.acls.evaluate import AccessDecision, evaluate_access
+from ktui.adapters.acls.hosts import cluster_supports_cidr, host_matches
+from ktui.adapters.acls.model import Permission, ResourceKind
+from ktui.adapters.changes.acls.ineffective_acls import ineffective_acl_warnings
+from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.cluster.compatible import KAFKA_COMPATIBLE
+from ktui.adapters.cluster.model import Broker, BrokerState, ClusterSnapshot, Mode
+from ktui.tui.cli.acls.reading import verdict_document
 from tests.adapters.acls.sample_acls import ALICE, make_acl
 
 READ = AclOperation.READ

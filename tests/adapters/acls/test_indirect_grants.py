@@ -2,14 +2,14 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._adapters.acls.evaluate import AccessDecision, AccessVerdict, evaluate_access
-from ktui._adapters.acls.indirect_grants import IndirectGrants, indirect_grants
-from ktui._adapters.acls.model import CLUSTER_NAME, AclEntry, AclPatternType, Permission, ResourceKind
-from ktui._adapters.changes.acls.ineffective_acls import ineffective_acl_warnings
-from ktui._adapters.client.protocol.acl_operation import AclOperation
-from ktui._adapters.cluster.compatible import KAFKA_COMPATIBLE
-from ktui._adapters.cluster.model import Broker, BrokerState, ClusterSnapshot, Mode
-from ktui._tui.views.acls.rows import topic_rows
+from ktui.adapters.acls.evaluate import AccessDecision, AccessVerdict, evaluate_access
+from ktui.adapters.acls.indirect_grants import IndirectGrants, indirect_grants
+from ktui.adapters.acls.model import CLUSTER_NAME, AclEntry, AclPatternType, Permission, ResourceKind
+from ktui.adapters.changes.acls.ineffective_acls import ineffective_acl_warnings
+from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.cluster.compatible import KAFKA_COMPATIBLE
+from ktui.adapters.cluster.model import Broker, BrokerState, ClusterSnapshot, Mode
+from ktui.tui.views.acls.rows import topic_rows
 from tests.adapters.acls.sample_acls import ALICE, BOB, make_acl
 
 ALLOWED, DENIED, UNKNOWN = AccessDecision.ALLOWED, AccessDecision.DENIED, AccessDecision.UNKNOWN

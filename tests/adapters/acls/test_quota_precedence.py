@@ -6,9 +6,9 @@ from itertools import combinations
 
 import pytest
 
-from ktui._adapters.acls.model import Quota
-from ktui._adapters.acls.quota_limits import limits_text, value_text
-from ktui._adapters.acls.quota_precedence import Entity, entity_text, fallback_quotas, overriding_quotas
+from ktui.adapters.acls.model import Quota
+from ktui.adapters.acls.quota_limits import limits_text, value_text
+from ktui.adapters.acls.quota_precedence import Entity, entity_text, fallback_quotas, overriding_quotas
 
 KEY = "producer_byte_rate"
 CLOSEST_FIRST: tuple[Entity, ...] = (

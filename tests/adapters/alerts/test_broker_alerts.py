@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Callable
 from functools import partial
 
-from ktui._adapters.alerts.causes import is_confirmed_recovered, problem_sightings
-from ktui._adapters.alerts.tracker import AlertTracker
-from ktui._adapters.cluster.model import CUT_OFF_FAULT, BrokerState, ClusterSnapshot, ReadFailure
-from ktui._adapters.live.problem_detector import ProblemDetector
-from ktui._adapters.live.state_publisher import ClusterState
+from ktui.adapters.alerts.causes import is_confirmed_recovered, problem_sightings
+from ktui.adapters.alerts.tracker import AlertTracker
+from ktui.adapters.cluster.model import CUT_OFF_FAULT, BrokerState, ClusterSnapshot, ReadFailure
+from ktui.adapters.live.problem_detector import ProblemDetector
+from ktui.adapters.live.state_publisher import ClusterState
 from tests.support.broker_faults import cluster, with_isr
 from tests.tui.builders import NOW
 

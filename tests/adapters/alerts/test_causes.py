@@ -6,16 +6,16 @@ from dataclasses import replace
 
 import pytest
 
-from ktui._adapters.alerts.causes import (
+from ktui.adapters.alerts.causes import (
     PENDING_PERIODS_S,
     is_confirmed_recovered,
     partly_blind_sightings,
     problem_sightings,
     unsupported_gaps,
 )
-from ktui._adapters.alerts.lasting_lag import is_still_lagging
-from ktui._adapters.cluster.compatible import KAFKA_COMPATIBLE, NOT_REPORTED
-from ktui._adapters.cluster.model import (
+from ktui.adapters.alerts.lasting_lag import is_still_lagging
+from ktui.adapters.cluster.compatible import KAFKA_COMPATIBLE, NOT_REPORTED
+from ktui.adapters.cluster.model import (
     HIDDEN_TOPICS,
     MIN_ISR,
     BrokerState,
@@ -24,16 +24,16 @@ from ktui._adapters.cluster.model import (
     LogDirUsage,
     ReadFailure,
 )
-from ktui._adapters.connectors.model import CONNECT_NOT_CONFIGURED, ConnectorsSnapshot
-from ktui._adapters.groups.model import LagStatus, Stall
-from ktui._adapters.groups.snapshot import EMPTY_GROUPS, GroupsSnapshot
-from ktui._adapters.latency.model import LatencySnapshot
-from ktui._adapters.live.problem_detector import ProblemDetector
-from ktui._adapters.live.state_publisher import ClusterState
-from ktui._adapters.problems.limits import ProblemLimits
-from ktui._adapters.problems.model import Problem, ProblemKind, ProblemSubject, Severity
-from ktui._adapters.problems.tracker import ProblemsSnapshot
-from ktui._adapters.transactions.model import TransactionsSnapshot
+from ktui.adapters.connectors.model import CONNECT_NOT_CONFIGURED, ConnectorsSnapshot
+from ktui.adapters.groups.model import LagStatus, Stall
+from ktui.adapters.groups.snapshot import EMPTY_GROUPS, GroupsSnapshot
+from ktui.adapters.latency.model import LatencySnapshot
+from ktui.adapters.live.problem_detector import ProblemDetector
+from ktui.adapters.live.state_publisher import ClusterState
+from ktui.adapters.problems.limits import ProblemLimits
+from ktui.adapters.problems.model import Problem, ProblemKind, ProblemSubject, Severity
+from ktui.adapters.problems.tracker import ProblemsSnapshot
+from ktui.adapters.transactions.model import TransactionsSnapshot
 from tests.adapters.latency.measurements import FAST, diagnosed
 from tests.adapters.timeline.scripted_cluster import LOG, ScriptedCluster, topic, up
 from tests.tui import builders

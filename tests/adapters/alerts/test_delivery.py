@@ -18,21 +18,21 @@ from types import SimpleNamespace
 
 import pytest
 
-from ktui._adapters.alerts import receivers, sender
-from ktui._adapters.alerts.model import Alert, Sighting
-from ktui._adapters.alerts.receivers import (
+from ktui.adapters.alerts import receivers, sender
+from ktui.adapters.alerts.model import Alert, Sighting
+from ktui.adapters.alerts.receivers import (
     AlertDeliveryError,
     AlertRejectedError,
     CommandReceiver,
     Receiver,
     WebReceiver,
 )
-from ktui._adapters.alerts.sender import AlertSender
-from ktui._adapters.alerts.tracker import AlertTracker
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.common.login_backoff import LoginBackoff
-from ktui._adapters.common.secret import Secret
-from ktui._adapters.problems.model import Severity
+from ktui.adapters.alerts.sender import AlertSender
+from ktui.adapters.alerts.tracker import AlertTracker
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.common.login_backoff import LoginBackoff
+from ktui.adapters.common.secret import Secret
+from ktui.adapters.problems.model import Severity
 from tests.support.network.non_kafka_servers import closed_port
 from tests.support.patience import PROCESS_PATIENCE_S
 from tests.support.programs.watch_process import Webhook

@@ -8,9 +8,9 @@ from dataclasses import replace
 
 import pytest
 
-from ktui._adapters.alerts.model import Sighting
-from ktui._adapters.alerts.tracker import MAX_UNDELIVERED_AGE_S, AlertTracker
-from ktui._adapters.problems.model import Severity
+from ktui.adapters.alerts.model import Sighting
+from ktui.adapters.alerts.tracker import MAX_UNDELIVERED_AGE_S, AlertTracker
+from ktui.adapters.problems.model import Severity
 
 BEGIN = 1_000_000
 GONE = Sighting(

@@ -8,17 +8,17 @@ from pathlib import Path
 
 import pytest
 
-from ktui._adapters.authentication.certificate_validity import (
+from ktui.adapters.authentication.certificate_validity import (
     CertificateValidity,
     client_certificate_validity,
     parse_validity,
 )
-from ktui._adapters.authentication.security import Security, SecurityProtocol, TlsSettings
-from ktui._adapters.client.connections import reasons
-from ktui._adapters.common.errors import ConnectStep
-from ktui._adapters.common.secret import Secret
-from ktui._adapters.live.advice import connection_advice
-from ktui._adapters.live.diagnostics import ClientCertificateCheck
+from ktui.adapters.authentication.security import Security, SecurityProtocol, TlsSettings
+from ktui.adapters.client.connections import reasons
+from ktui.adapters.common.errors import ConnectStep
+from ktui.adapters.common.secret import Secret
+from ktui.adapters.live.advice import connection_advice
+from ktui.adapters.live.diagnostics import ClientCertificateCheck
 
 CERTIFICATES = sorted((Path(__file__).parents[2] / "support" / "certificates").glob("*.pem"))
 CLIENT = CERTIFICATES[0].with_name("client.pem")

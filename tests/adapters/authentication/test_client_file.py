@@ -7,11 +7,11 @@ from pathlib import Path
 
 import pytest
 
-from ktui._adapters.authentication import client_properties
-from ktui._adapters.authentication.client_file import ClientFile
-from ktui._adapters.authentication.client_properties import parse_security, read_security
-from ktui._adapters.authentication.security import KerberosLogin
-from ktui._adapters.common.errors import ConfigError
+from ktui.adapters.authentication import client_properties
+from ktui.adapters.authentication.client_file import ClientFile
+from ktui.adapters.authentication.client_properties import parse_security, read_security
+from ktui.adapters.authentication.security import KerberosLogin
+from ktui.adapters.common.errors import ConfigError
 from tests.support.sample_files import kafka_opts
 
 SASL = "security.protocol=SASL_SSL\n"

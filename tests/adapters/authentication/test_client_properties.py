@@ -6,9 +6,9 @@ from pathlib import Path
 
 import pytest
 
-from ktui._adapters.authentication import client_properties
-from ktui._adapters.authentication.client_properties import parse_security, read_security
-from ktui._adapters.authentication.security import (
+from ktui.adapters.authentication import client_properties
+from ktui.adapters.authentication.client_properties import parse_security, read_security
+from ktui.adapters.authentication.security import (
     PLAINTEXT,
     KerberosLogin,
     Mechanism,
@@ -17,8 +17,8 @@ from ktui._adapters.authentication.security import (
     Security,
     SecurityProtocol,
 )
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.common.secret import Secret
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.common.secret import Secret
 
 CERTIFICATES = Path(__file__).parents[2] / "support" / "certificates"
 CA_FILE = CERTIFICATES / "authority.pem"

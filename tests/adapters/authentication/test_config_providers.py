@@ -6,9 +6,9 @@ from pathlib import Path
 
 import pytest
 
-from ktui._adapters.authentication.client_properties import read_security
-from ktui._adapters.authentication.security import Security
-from ktui._adapters.common.errors import ConfigError
+from ktui.adapters.authentication.client_properties import read_security
+from ktui.adapters.authentication.security import Security
+from ktui.adapters.common.errors import ConfigError
 
 DECLARED = (
     "config.providers=file, Mount,env\n"

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._adapters.authentication.jaas import parse_jaas
-from ktui._adapters.common.errors import ConfigError
+from ktui.adapters.authentication.jaas import parse_jaas
+from ktui.adapters.common.errors import ConfigError
 
 
 @pytest.mark.parametrize(

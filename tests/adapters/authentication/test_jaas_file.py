@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._adapters.authentication.jaas_file import LOGIN_CONFIG, kafka_opts_jaas_file
+from ktui.adapters.authentication.jaas_file import LOGIN_CONFIG, kafka_opts_jaas_file
 
 
 @pytest.mark.parametrize(

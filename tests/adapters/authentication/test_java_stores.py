@@ -17,25 +17,25 @@ from typing import Any, Final
 
 import pytest
 
-from ktui._adapters.authentication import tls
-from ktui._adapters.authentication.client_properties import parse_security
-from ktui._adapters.authentication.der import Element, parse_der
-from ktui._adapters.authentication.java_stores import model
-from ktui._adapters.authentication.java_stores.rc2 import decrypt_rc2_cbc
-from ktui._adapters.authentication.security import OAuthLogin, TlsSettings
-from ktui._adapters.authentication.tls import create_ssl_context
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.client.connections.connection import ConnectionOpener
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.errors import ConfigError, ConnectError
-from ktui._adapters.common.secret import Secret
-from ktui._adapters.common.web_address import parse_web_address
-from ktui._adapters.connectors.worker import ConnectWorker
-from ktui._adapters.schemas.subjects import SubjectRegistry
-from ktui._compat.retired.zookeeper import parse_zk_config
+from ktui.adapters.authentication import tls
+from ktui.adapters.authentication.client_properties import parse_security
+from ktui.adapters.authentication.der import Element, parse_der
+from ktui.adapters.authentication.java_stores import model
+from ktui.adapters.authentication.java_stores.rc2 import decrypt_rc2_cbc
+from ktui.adapters.authentication.security import OAuthLogin, TlsSettings
+from ktui.adapters.authentication.tls import create_ssl_context
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.connections.connection import ConnectionOpener
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import ConfigError, ConnectError
+from ktui.adapters.common.secret import Secret
+from ktui.adapters.common.web_address import parse_web_address
+from ktui.adapters.connectors.worker import ConnectWorker
+from ktui.adapters.schemas.subjects import SubjectRegistry
 from tests.adapters.client.connections.stub import Stub, running
 from tests.adapters.tunnels.http_stub import serving
 from tests.support.keytool_stores import KEY_PASSWORD, PASSWORD, STORES, VARIANTS
+from tests.support.leftovers.zookeeper import parse_zk_config
 from tests.support.patience import PATIENCE_S
 from tests.support.sweeps import sweep
 
@@ -341,7 +341,7 @@ def test_private_key_is_loaded_through_an_encrypted_file_if_memfd_create_is_deni
 
 def test_reading_a_jks_keystore_does_not_import_the_cryptography_package() -> None:
     script = (
-        "import sys; from ktui._adapters.authentication import client_properties, tls\n"
+        "import sys; from ktui.adapters.authentication import client_properties, tls\n"
         f"client_properties.parse_security({VARIANTS['jks-rsa'].properties()!r}, 'f')\n"
         "sys.exit('cryptography' in sys.modules)"
     )

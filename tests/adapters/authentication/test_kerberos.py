@@ -6,10 +6,10 @@ from collections.abc import Generator
 
 import pytest
 
-from ktui._adapters.authentication import kerberos
-from ktui._adapters.authentication.kerberos import KerberosAuthenticator
-from ktui._adapters.authentication.oauth import TokenError, TokenRejectedError
-from ktui._adapters.authentication.security import KerberosLogin
+from ktui.adapters.authentication import kerberos
+from ktui.adapters.authentication.kerberos import KerberosAuthenticator
+from ktui.adapters.authentication.oauth import TokenError, TokenRejectedError
+from ktui.adapters.authentication.security import KerberosLogin
 
 
 @pytest.mark.parametrize(

@@ -11,9 +11,9 @@ from typing import Final
 
 import pytest
 
-from ktui._adapters.authentication.key_stores import StorePurpose
-from ktui._adapters.common.errors import ConfigError
-from ktui._compat.retired.authentication import read_pem_store
+from ktui.adapters.authentication.key_stores import StorePurpose
+from ktui.adapters.common.errors import ConfigError
+from tests.support.leftovers.authentication import read_pem_store
 
 CERTIFICATES: Final = Path(__file__).parents[2] / "support" / "certificates"
 CA_FILE: Final = (CERTIFICATES / "authority.pem").read_text(encoding="ascii")

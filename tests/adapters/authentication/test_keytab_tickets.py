@@ -7,8 +7,8 @@ from pathlib import Path
 
 import pytest
 
-from ktui._adapters.authentication.keytab_tickets import KeytabTickets
-from ktui._adapters.authentication.oauth import TokenError, TokenRejectedError
+from ktui.adapters.authentication.keytab_tickets import KeytabTickets
+from ktui.adapters.authentication.oauth import TokenError, TokenRejectedError
 
 
 class Realm:

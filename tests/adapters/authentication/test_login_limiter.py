@@ -7,9 +7,9 @@ from collections.abc import Iterable
 
 import pytest
 
-from ktui._adapters.authentication.login_limiter import ClusterLoginLimiter
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.errors import AuthenticationError, ConnectStep
+from ktui.adapters.authentication.login_limiter import ClusterLoginLimiter
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import AuthenticationError, ConnectStep
 
 
 async def rejections(revoked_after: int, *bursts: Iterable[int]) -> int:

@@ -13,11 +13,11 @@ from typing import Final
 
 import pytest
 
-from ktui._adapters.authentication import client_properties, msk_iam
-from ktui._adapters.authentication.client_properties import parse_security
-from ktui._adapters.authentication.security import AwsLogin
-from ktui._adapters.client.connections.connection import ConnectionOpener
-from ktui._adapters.common.errors import ConfigError, ConnectError
+from ktui.adapters.authentication import client_properties, msk_iam
+from ktui.adapters.authentication.client_properties import parse_security
+from ktui.adapters.authentication.security import AwsLogin
+from ktui.adapters.client.connections.connection import ConnectionOpener
+from ktui.adapters.common.errors import ConfigError, ConnectError
 from tests.adapters.client.connections.sasl_stubs import AUTHENTICATE, HANDSHAKE, handshake_response, verdict
 from tests.adapters.client.connections.stub import Stub, running
 

@@ -6,10 +6,10 @@ from pathlib import Path
 
 import pytest
 
-from ktui._adapters.authentication.client_properties import parse_security
-from ktui._adapters.authentication.security import PLAINTEXT, Mechanism, PasswordLogin
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.common.secret import Secret
+from ktui.adapters.authentication.client_properties import parse_security
+from ktui.adapters.authentication.security import PLAINTEXT, Mechanism, PasswordLogin
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.common.secret import Secret
 
 CERTIFICATES = Path(__file__).parents[2] / "support" / "certificates"
 

@@ -13,13 +13,13 @@ from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.hazmat.primitives.hashes import SHA256
 from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
 
-from ktui._adapters.authentication.client_properties import parse_security
-from ktui._adapters.authentication.tls import create_https_context, create_ssl_context
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.common.errors import ConfigError
-from ktui._compat.retired.zookeeper import parse_zk_config
-from ktui._tui.connect.form_values import form_tls_settings, prefilled_fields
-from ktui._tui.connect.pasted import parse_connection_text
+from ktui.adapters.authentication.client_properties import parse_security
+from ktui.adapters.authentication.tls import create_https_context, create_ssl_context
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.errors import ConfigError
+from ktui.tui.connect.form_values import form_tls_settings, prefilled_fields
+from ktui.tui.connect.pasted import parse_connection_text
+from tests.support.leftovers.zookeeper import parse_zk_config
 
 TLS = "security.protocol=SSL\nssl.ca.location=ca.pem\n"
 OLD, NEW = ssl.TLSVersion.TLSv1_2, ssl.TLSVersion.TLSv1_3

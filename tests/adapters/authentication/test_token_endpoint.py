@@ -8,9 +8,9 @@ from pathlib import Path
 
 import pytest
 
-from ktui._adapters.authentication.client_properties import parse_security
-from ktui._adapters.authentication.token_source import create_token_source
-from ktui._adapters.common.errors import ConfigError
+from ktui.adapters.authentication.client_properties import parse_security
+from ktui.adapters.authentication.token_source import create_token_source
+from ktui.adapters.common.errors import ConfigError
 from tests.adapters.client.connections.sasl_stubs import TokenEndpoint, another_endpoint
 
 CERTIFICATES = Path(__file__).parents[2] / "support" / "certificates"

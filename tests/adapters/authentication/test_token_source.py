@@ -6,12 +6,12 @@ from types import SimpleNamespace
 
 import pytest
 
-from ktui._adapters.authentication.oauth import TokenError, TokenRejectedError
-from ktui._adapters.authentication.security import OAuthLogin
-from ktui._adapters.authentication.token_endpoint import fetch_oauth_token
-from ktui._adapters.authentication.token_source import TokenSource
-from ktui._adapters.common.secret import Secret
-from ktui._adapters.sandbox.security.secured_files import unsecured_token
+from ktui.adapters.authentication.oauth import TokenError, TokenRejectedError
+from ktui.adapters.authentication.security import OAuthLogin
+from ktui.adapters.authentication.token_endpoint import fetch_oauth_token
+from ktui.adapters.authentication.token_source import TokenSource
+from ktui.adapters.common.secret import Secret
+from ktui.adapters.sandbox.security.secured_files import unsecured_token
 from tests.adapters.client.connections.sasl_stubs import another_endpoint
 
 

@@ -14,15 +14,15 @@ from unittest.mock import AsyncMock, Mock
 
 import pytest
 
-from ktui._adapters.backups import backup, file_writer
-from ktui._adapters.backups.backup import BackupOptions, BackupResult, back_up_topic
-from ktui._adapters.backups.file_format import to_bytes
-from ktui._adapters.backups.final_offsets import save_final_offsets
-from ktui._adapters.backups.group_offsets import TopicGroups
-from ktui._adapters.backups.verification import verify_backup
-from ktui._adapters.client.client import KafkaClient
-from ktui._adapters.common.errors import AdapterError, ConfigError, GuardError, NotSupportedError
-from ktui._adapters.common.masking import MaskRule
+from ktui.adapters.backups import backup, file_writer
+from ktui.adapters.backups.backup import BackupOptions, BackupResult, back_up_topic
+from ktui.adapters.backups.file_format import to_bytes
+from ktui.adapters.backups.final_offsets import save_final_offsets
+from ktui.adapters.backups.group_offsets import TopicGroups
+from ktui.adapters.backups.verification import verify_backup
+from ktui.adapters.client.client import KafkaClient
+from ktui.adapters.common.errors import AdapterError, ConfigError, GuardError, NotSupportedError
+from ktui.adapters.common.masking import MaskRule
 from tests.support.clusters.log_cluster import LogCluster
 
 

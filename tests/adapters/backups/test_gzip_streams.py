@@ -12,9 +12,9 @@ from typing import BinaryIO
 
 import pytest
 
-from ktui._adapters.backups import gzip_reader, gzip_writer
-from ktui._adapters.backups.gzip_reader import open_gzip
-from ktui._adapters.backups.gzip_writer import GzipState, GzipWriter
+from ktui.adapters.backups import gzip_reader, gzip_writer
+from ktui.adapters.backups.gzip_reader import open_gzip
+from ktui.adapters.backups.gzip_writer import GzipState, GzipWriter
 
 GZIP_HEADER_BYTES = 10
 

@@ -19,9 +19,9 @@ from pathlib import Path
 import cramjam
 import pytest
 
-from ktui._adapters.backups.verification import verify_backup
-from ktui._adapters.changes.topics.definition import TopicDefinition, save_definition
-from ktui._adapters.common.errors import ConfigError
+from ktui.adapters.backups.verification import verify_backup
+from ktui.adapters.changes.topics.definition import TopicDefinition, save_definition
+from ktui.adapters.common.errors import ConfigError
 from tests.support.backups import FORMAT_1
 
 TEXT = gzip.decompress(FORMAT_1.read_bytes())

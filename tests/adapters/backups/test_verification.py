@@ -11,10 +11,10 @@ from typing import Any
 
 import pytest
 
-from ktui._adapters.backups.file_format import MAX_LINE_BYTES, PartitionRange, to_bytes, to_headers
-from ktui._adapters.backups.file_reader import DamagedBackupError
-from ktui._adapters.backups.verification import verify_backup
-from ktui._adapters.common.errors import ConfigError
+from ktui.adapters.backups.file_format import MAX_LINE_BYTES, PartitionRange, to_bytes, to_headers
+from ktui.adapters.backups.file_reader import DamagedBackupError
+from ktui.adapters.backups.verification import verify_backup
+from ktui.adapters.common.errors import ConfigError
 from tests.support.backups import FORMAT_1, stored, write_backup
 
 GZIP_HEADER_BYTES = 10

@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 from collections.abc import Callable
 
-from ktui._adapters.changes.executor import ChangeExecutor, ChangePaths
+from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
 
 Make = Callable[..., ChangeExecutor]
 

@@ -7,62 +7,62 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from uuid import uuid4
 
-from ktui._adapters.changes.audit import default_state_directory
-from ktui._adapters.changes.change import Change
-from ktui._adapters.changes.dlq.selection import SendBack
-from ktui._adapters.changes.groups.reset_change import ResetOffsets, ResetTarget
-from ktui._adapters.changes.operations.abort_transaction import AbortTransaction
-from ktui._adapters.changes.operations.add_partitions import AddPartitions
-from ktui._adapters.changes.operations.add_voter import AddVoter
-from ktui._adapters.changes.operations.alter_config import AlterConfig
-from ktui._adapters.changes.operations.alter_configs import AlterConfigs
-from ktui._adapters.changes.operations.balance import BalanceDisks
-from ktui._adapters.changes.operations.cancel_balance import CancelBalance
-from ktui._adapters.changes.operations.cancel_reassignment import CancelReassignment
-from ktui._adapters.changes.operations.clear_throttle import ClearThrottle
-from ktui._adapters.changes.operations.create_acls import CreateAcls
-from ktui._adapters.changes.operations.create_connector import CreateConnector
-from ktui._adapters.changes.operations.delete_acls import DeleteAcls
-from ktui._adapters.changes.operations.delete_connector import DeleteConnector
-from ktui._adapters.changes.operations.delete_group import DeleteGroup
-from ktui._adapters.changes.operations.delete_group_offsets import DeleteGroupOffsets
-from ktui._adapters.changes.operations.delete_groups import DeleteGroups
-from ktui._adapters.changes.operations.delete_quota import DeleteQuota
-from ktui._adapters.changes.operations.delete_records import DeleteRecords
-from ktui._adapters.changes.operations.delete_schema import DeleteSchema
-from ktui._adapters.changes.operations.delete_topics import DeleteTopics
-from ktui._adapters.changes.operations.delete_user import DeleteUser
-from ktui._adapters.changes.operations.edit_connector import EditConnector
-from ktui._adapters.changes.operations.elect_leaders import ElectLeaders
-from ktui._adapters.changes.operations.elect_unclean import ElectUnclean
-from ktui._adapters.changes.operations.fence_producer import FenceProducer
-from ktui._adapters.changes.operations.finalize_upgrade import FinalizeUpgrade
-from ktui._adapters.changes.operations.pause_connector import PauseConnector
-from ktui._adapters.changes.operations.produce import Produce
-from ktui._adapters.changes.operations.reassign import Reassign
-from ktui._adapters.changes.operations.register_schema import RegisterSchema
-from ktui._adapters.changes.operations.remove_voter import RemoveVoter
-from ktui._adapters.changes.operations.reset_connector_offsets import ResetConnectorOffsets
-from ktui._adapters.changes.operations.restart_connector import RestartConnector
-from ktui._adapters.changes.operations.resume_balance import ResumeBalance
-from ktui._adapters.changes.operations.resume_connector import ResumeConnector
-from ktui._adapters.changes.operations.set_compatibility import SetCompatibility
-from ktui._adapters.changes.operations.set_connector_offsets import SetConnectorOffsets
-from ktui._adapters.changes.operations.set_log_level import SetLogLevel
-from ktui._adapters.changes.operations.set_quota import SetQuota
-from ktui._adapters.changes.operations.set_user import SetUser
-from ktui._adapters.changes.operations.stop_connector import StopConnector
-from ktui._adapters.changes.operations.unregister_broker import UnregisterBroker
-from ktui._adapters.changes.reassignments.batched.journal import BatchSettings, MoveJournal, MoveState
-from ktui._adapters.changes.reassignments.batched.journal_format import encode_journal, encode_moves
-from ktui._adapters.changes.restores.request import RestoreTopic
-from ktui._adapters.changes.topic_spec import CreateTopic, DeleteTopic
-from ktui._adapters.changes.topics.configs import ConfigOwner
-from ktui._adapters.cluster.model import Mode
-from ktui._adapters.common.secret import Secret
-from ktui._adapters.connectors.offsets import parse_offsets
-from ktui._adapters.placement.model import Move, PlacementPlan
-from ktui._adapters.records.writing.new_records import NewRecord
+from ktui.adapters.changes.audit import default_state_directory
+from ktui.adapters.changes.change import Change
+from ktui.adapters.changes.dlq.selection import SendBack
+from ktui.adapters.changes.groups.reset_change import ResetOffsets, ResetTarget
+from ktui.adapters.changes.operations.abort_transaction import AbortTransaction
+from ktui.adapters.changes.operations.add_partitions import AddPartitions
+from ktui.adapters.changes.operations.add_voter import AddVoter
+from ktui.adapters.changes.operations.alter_config import AlterConfig
+from ktui.adapters.changes.operations.alter_configs import AlterConfigs
+from ktui.adapters.changes.operations.balance import BalanceDisks
+from ktui.adapters.changes.operations.cancel_balance import CancelBalance
+from ktui.adapters.changes.operations.cancel_reassignment import CancelReassignment
+from ktui.adapters.changes.operations.clear_throttle import ClearThrottle
+from ktui.adapters.changes.operations.create_acls import CreateAcls
+from ktui.adapters.changes.operations.create_connector import CreateConnector
+from ktui.adapters.changes.operations.delete_acls import DeleteAcls
+from ktui.adapters.changes.operations.delete_connector import DeleteConnector
+from ktui.adapters.changes.operations.delete_group import DeleteGroup
+from ktui.adapters.changes.operations.delete_group_offsets import DeleteGroupOffsets
+from ktui.adapters.changes.operations.delete_groups import DeleteGroups
+from ktui.adapters.changes.operations.delete_quota import DeleteQuota
+from ktui.adapters.changes.operations.delete_records import DeleteRecords
+from ktui.adapters.changes.operations.delete_schema import DeleteSchema
+from ktui.adapters.changes.operations.delete_topics import DeleteTopics
+from ktui.adapters.changes.operations.delete_user import DeleteUser
+from ktui.adapters.changes.operations.edit_connector import EditConnector
+from ktui.adapters.changes.operations.elect_leaders import ElectLeaders
+from ktui.adapters.changes.operations.elect_unclean import ElectUnclean
+from ktui.adapters.changes.operations.fence_producer import FenceProducer
+from ktui.adapters.changes.operations.finalize_upgrade import FinalizeUpgrade
+from ktui.adapters.changes.operations.pause_connector import PauseConnector
+from ktui.adapters.changes.operations.produce import Produce
+from ktui.adapters.changes.operations.reassign import Reassign
+from ktui.adapters.changes.operations.register_schema import RegisterSchema
+from ktui.adapters.changes.operations.remove_voter import RemoveVoter
+from ktui.adapters.changes.operations.reset_connector_offsets import ResetConnectorOffsets
+from ktui.adapters.changes.operations.restart_connector import RestartConnector
+from ktui.adapters.changes.operations.resume_balance import ResumeBalance
+from ktui.adapters.changes.operations.resume_connector import ResumeConnector
+from ktui.adapters.changes.operations.set_compatibility import SetCompatibility
+from ktui.adapters.changes.operations.set_connector_offsets import SetConnectorOffsets
+from ktui.adapters.changes.operations.set_log_level import SetLogLevel
+from ktui.adapters.changes.operations.set_quota import SetQuota
+from ktui.adapters.changes.operations.set_user import SetUser
+from ktui.adapters.changes.operations.stop_connector import StopConnector
+from ktui.adapters.changes.operations.unregister_broker import UnregisterBroker
+from ktui.adapters.changes.reassignments.batched.journal import BatchSettings, MoveJournal, MoveState
+from ktui.adapters.changes.reassignments.batched.journal_format import encode_journal, encode_moves
+from ktui.adapters.changes.restores.request import RestoreTopic
+from ktui.adapters.changes.topic_spec import CreateTopic, DeleteTopic
+from ktui.adapters.changes.topics.configs import ConfigOwner
+from ktui.adapters.cluster.model import Mode
+from ktui.adapters.common.secret import Secret
+from ktui.adapters.connectors.offsets import parse_offsets
+from ktui.adapters.placement.model import Move, PlacementPlan
+from ktui.adapters.records.writing.new_records import NewRecord
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.fake_registry import FakeRegistry
 from tests.adapters.changes.fake_worker import FakeWorker

@@ -8,24 +8,24 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import TypeVar
 
-from ktui._adapters.changes.admin import ClusterInfo, TopicDefaults
-from ktui._adapters.changes.change import SubjectKind
-from ktui._adapters.changes.topic_spec import CreateTopic, DeleteTopic
-from ktui._adapters.client.client import KafkaClient
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.connections.lane import Lane
-from ktui._adapters.client.connections.link import Link, VersionRange
-from ktui._adapters.client.leaders import unknown_topic
-from ktui._adapters.client.protocol.acl_operation import AclOperation
-from ktui._adapters.client.requests.change_result import ChangeResult
-from ktui._adapters.client.requests.metadata.header import MetadataBroker, MetadataHeader
-from ktui._adapters.client.retries import RetryPolicy
-from ktui._adapters.client.types import TopicDescription
-from ktui._adapters.cluster.model import Mode
-from ktui._adapters.cluster.partitions import Partition
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.errors import AdapterError, ConnectError, ConnectStep, RequestError
-from ktui._adapters.records.writing.new_records import NewRecord, ProduceResult
+from ktui.adapters.changes.admin import ClusterInfo, TopicDefaults
+from ktui.adapters.changes.change import SubjectKind
+from ktui.adapters.changes.topic_spec import CreateTopic, DeleteTopic
+from ktui.adapters.client.client import KafkaClient
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.connections.link import Link, VersionRange
+from ktui.adapters.client.leaders import unknown_topic
+from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.client.requests.change_result import ChangeResult
+from ktui.adapters.client.requests.metadata.header import MetadataBroker, MetadataHeader
+from ktui.adapters.client.retries import RetryPolicy
+from ktui.adapters.client.types import TopicDescription
+from ktui.adapters.cluster.model import Mode
+from ktui.adapters.cluster.partitions import Partition
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import AdapterError, ConnectError, ConnectStep, RequestError
+from ktui.adapters.records.writing.new_records import NewRecord, ProduceResult
 from tests.adapters.changes.responding_link import RespondingLink
 
 T = TypeVar("T")

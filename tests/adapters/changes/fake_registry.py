@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from ktui._adapters.schemas.subjects import (
+from ktui.adapters.schemas.subjects import (
     SchemaReference,
     SchemaVerdict,
     SchemaVersion,

@@ -4,13 +4,13 @@ from __future__ import annotations
 
 import json
 
-from ktui._adapters.common.errors import RequestError
-from ktui._adapters.common.secret import Secret
-from ktui._adapters.common.web_address import WebAddress
-from ktui._adapters.connectors.configuration import ConfigSecrets, ConnectorConfig, SettingValidation
-from ktui._adapters.connectors.model import Connector, ConnectorTask
-from ktui._adapters.connectors.offsets import SourceOffset, offsets_from_json, parse_offsets
-from ktui._adapters.connectors.worker import ConnectWorker, config_request_body
+from ktui.adapters.common.errors import RequestError
+from ktui.adapters.common.secret import Secret
+from ktui.adapters.common.web_address import WebAddress
+from ktui.adapters.connectors.configuration import ConfigSecrets, ConnectorConfig, SettingValidation
+from ktui.adapters.connectors.model import Connector, ConnectorTask
+from ktui.adapters.connectors.offsets import SourceOffset, offsets_from_json, parse_offsets
+from ktui.adapters.connectors.worker import ConnectWorker, config_request_body
 from tests.adapters.changes.fake_admin import FakeAdmin
 
 _AFTER = {"/pause": "PAUSED", "/stop": "STOPPED", "/offsets": "STOPPED"}

@@ -8,10 +8,10 @@ from datetime import timedelta
 from typing import Any
 from uuid import UUID
 
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.client.requests.config_values import ConfigResourceType
-from ktui._adapters.client.types import TopicDescription
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.requests.config_values import ConfigResourceType
+from ktui.adapters.client.types import TopicDescription
 from tests.adapters.changes.fake_admin import FakeAdmin
 
 Values = dict[str, str]

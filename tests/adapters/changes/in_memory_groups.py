@@ -6,11 +6,11 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
-from ktui._adapters.acls.model import AclEntry
-from ktui._adapters.acls.requests.acls import _KINDS, _OPERATIONS, _PATTERNS, _PERMISSIONS
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.common.errors import AdapterError
+from ktui.adapters.acls.model import AclEntry
+from ktui.adapters.acls.requests.acls import _KINDS, _OPERATIONS, _PATTERNS, _PERMISSIONS
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.common.errors import AdapterError
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.in_memory_cluster import InMemoryCluster, with_orders
 

@@ -7,7 +7,7 @@ from dataclasses import dataclass, field
 from typing import Any
 from uuid import UUID
 
-from ktui._adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.codec import ApiKey
 from tests.adapters.changes.fake_admin import FakeAdmin
 
 NOW_MS = 1_000_000

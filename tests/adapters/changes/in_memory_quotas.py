@@ -6,8 +6,8 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
-from ktui._adapters.acls.model import Quota
-from ktui._adapters.client.connections.codec import ApiKey
+from ktui.adapters.acls.model import Quota
+from ktui.adapters.client.connections.codec import ApiKey
 from tests.adapters.changes.fake_admin import FakeAdmin
 
 Entity = tuple[tuple[str, str | None], ...]

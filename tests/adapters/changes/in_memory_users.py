@@ -7,8 +7,8 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Any, Final
 
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.protocol.error_codes import ErrorCode
 from tests.adapters.changes.fake_admin import FakeAdmin
 
 OLD: Final = "old password"

@@ -6,7 +6,7 @@ from collections.abc import Callable
 
 from aiokafka.partitioner import murmur2
 
-from ktui._adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.codec import ApiKey
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.in_memory_dead_letters import InMemoryDeadLetters
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._adapters.changes.waiting import WaitPolicy
+from ktui.adapters.changes.waiting import WaitPolicy
 
 
 def record_pauses(monkeypatch: pytest.MonkeyPatch, count: int) -> list[float]:

@@ -6,9 +6,9 @@ from collections.abc import Callable, Mapping
 from functools import cache
 from typing import Any
 
-from ktui._adapters.client.connections.codec import ApiKey, _known_versions
-from ktui._adapters.client.connections.link import VersionRange
-from ktui._adapters.common.errors import ConnectionLostError
+from ktui.adapters.client.connections.codec import ApiKey, _known_versions
+from ktui.adapters.client.connections.link import VersionRange
+from ktui.adapters.common.errors import ConnectionLostError
 from tests.adapters.client.connections.scripted_link import Sent, response
 
 READ_APIS = frozenset({

@@ -8,10 +8,10 @@ from pathlib import Path
 
 import pytest
 
-from ktui._adapters.changes.audit import AuditIntent, AuditLog
-from ktui._adapters.changes.change import ChangeSubject
-from ktui._adapters.changes.guard import GuardName
-from ktui._adapters.common.errors import GuardError
+from ktui.adapters.changes.audit import AuditIntent, AuditLog
+from ktui.adapters.changes.change import ChangeSubject
+from ktui.adapters.changes.guard import GuardName
+from ktui.adapters.common.errors import GuardError
 
 INTENT = AuditIntent(
     "create-topic", ChangeSubject.topics("orders"), {"partitions": 3}, "cluster-a", "prod", "User:ops"

@@ -8,18 +8,18 @@ import re
 
 import pytest
 
-from ktui._adapters.backups.backup import BackupOptions
-from ktui._adapters.changes.backups import back_up_by_name
-from ktui._adapters.changes.executor import ChangeExecutor
-from ktui._adapters.changes.guard import GuardName
-from ktui._adapters.changes.kafka_admin import BrokerAdmin
-from ktui._adapters.changes.operations.delete_topics import DeleteTopics
-from ktui._adapters.changes.outdated_plans import as_reviewed
-from ktui._adapters.changes.plan import ChangeOutcome
-from ktui._adapters.changes.topic_spec import DeleteTopic
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.common.errors import ConnectionLostError, GuardError, RequestError
+from ktui.adapters.backups.backup import BackupOptions
+from ktui.adapters.changes.backups import back_up_by_name
+from ktui.adapters.changes.executor import ChangeExecutor
+from ktui.adapters.changes.guard import GuardName
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
+from ktui.adapters.changes.operations.delete_topics import DeleteTopics
+from ktui.adapters.changes.outdated_plans import as_reviewed
+from ktui.adapters.changes.plan import ChangeOutcome
+from ktui.adapters.changes.topic_spec import DeleteTopic
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.common.errors import ConnectionLostError, GuardError, RequestError
 from tests.adapters.changes.destructive.scenario import BACKUPS, Scenario, after_backup
 from tests.adapters.changes.in_memory_cluster import with_orders
 from tests.support.clusters.wired_cluster import WiredCluster

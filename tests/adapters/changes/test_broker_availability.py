@@ -7,9 +7,9 @@ from typing import Any
 
 import pytest
 
-from ktui._adapters.changes.broker_availability import read_cordoned
-from ktui._adapters.cluster.model import LogDirUsage, Mode
-from ktui._adapters.common.errors import NoResponseError
+from ktui.adapters.changes.broker_availability import read_cordoned
+from ktui.adapters.cluster.model import LogDirUsage, Mode
+from ktui.adapters.common.errors import NoResponseError
 
 BROKERS = (1, 2, 3, 4, 5, 6)
 

@@ -6,11 +6,11 @@ from contextlib import nullcontext
 
 import pytest
 
-from ktui._adapters.changes.bulk_deletion import combine_deletions
-from ktui._adapters.changes.evidence import ChangeEvidence
-from ktui._adapters.changes.plan import OutcomeState
-from ktui._adapters.changes.registry import OPERATIONS_BY_NAME
-from ktui._adapters.common.errors import AdapterError, ConfigError, RequestError
+from ktui.adapters.changes.bulk_deletion import combine_deletions
+from ktui.adapters.changes.evidence import ChangeEvidence
+from ktui.adapters.changes.plan import OutcomeState
+from ktui.adapters.changes.registry import OPERATIONS_BY_NAME
+from ktui.adapters.common.errors import AdapterError, ConfigError, RequestError
 
 
 @pytest.mark.parametrize("noun", ["topics", "groups"])

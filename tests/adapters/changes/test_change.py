@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._adapters.changes.change import YES, Confirmation
+from ktui.adapters.changes.change import YES, Confirmation
 
 
 @pytest.mark.parametrize(("name", "expected"), [("a b", False), (" a", True), ("a ", True)])

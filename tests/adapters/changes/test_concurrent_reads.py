@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 
-from ktui._adapters.changes.concurrent_reads import best_effort_each
+from ktui.adapters.changes.concurrent_reads import best_effort_each
 
 
 async def test_reads_that_are_cancelled_before_they_start_create_no_request() -> None:

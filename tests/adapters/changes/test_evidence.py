@@ -6,11 +6,11 @@ import asyncio
 
 import pytest
 
-from ktui._adapters.changes.evidence import ChangeEvidence, Proof, evaluate_evidence
-from ktui._adapters.changes.operation import ApplyContext
-from ktui._adapters.changes.plan import ChangeOutcome, OutcomeState
-from ktui._adapters.changes.waiting import WaitPolicy
-from ktui._adapters.common.errors import NoResponseError, UnknownOutcomeError
+from ktui.adapters.changes.evidence import ChangeEvidence, Proof, evaluate_evidence
+from ktui.adapters.changes.operation import ApplyContext
+from ktui.adapters.changes.plan import ChangeOutcome, OutcomeState
+from ktui.adapters.changes.waiting import WaitPolicy
+from ktui.adapters.common.errors import NoResponseError, UnknownOutcomeError
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.support.patience import PATIENCE_S
 

@@ -5,15 +5,15 @@ from unittest.mock import AsyncMock
 
 import pytest
 
-from ktui._adapters.changes.admin import TopicDefaults
-from ktui._adapters.changes.change import ConfirmKind
-from ktui._adapters.changes.executor import ChangeExecutor, ChangePaths
-from ktui._adapters.changes.guard import GuardName
-from ktui._adapters.changes.kafka_admin import BrokerAdmin
-from ktui._adapters.changes.operations.delete_records import DeleteRecords
-from ktui._adapters.changes.operations.delete_topic import DeleteTopicOperation
-from ktui._adapters.changes.operations.reassign import Reassign
-from ktui._adapters.changes.plan import (
+from ktui.adapters.changes.admin import TopicDefaults
+from ktui.adapters.changes.change import ConfirmKind
+from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
+from ktui.adapters.changes.guard import GuardName
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
+from ktui.adapters.changes.operations.delete_records import DeleteRecords
+from ktui.adapters.changes.operations.delete_topic import DeleteTopicOperation
+from ktui.adapters.changes.operations.reassign import Reassign
+from ktui.adapters.changes.plan import (
     ChangePlan,
     ChangeProgress,
     ChangeStage,
@@ -21,15 +21,15 @@ from ktui._adapters.changes.plan import (
     PlanDraft,
     TopicImpact,
 )
-from ktui._adapters.changes.topic_spec import CreateTopic, DeleteTopic
-from ktui._adapters.changes.topics.definition import load_definition
-from ktui._adapters.changes.waiting import WaitPolicy
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.client.requests.change_result import ChangeResult
-from ktui._adapters.cluster.model import ClusterSnapshot, Mode
-from ktui._adapters.cluster.topics import TopicMap
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.errors import (
+from ktui.adapters.changes.topic_spec import CreateTopic, DeleteTopic
+from ktui.adapters.changes.topics.definition import load_definition
+from ktui.adapters.changes.waiting import WaitPolicy
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.requests.change_result import ChangeResult
+from ktui.adapters.cluster.model import ClusterSnapshot, Mode
+from ktui.adapters.cluster.topics import TopicMap
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import (
     AuthorizationError,
     ClusterMismatchError,
     ConfigError,
@@ -38,8 +38,8 @@ from ktui._adapters.common.errors import (
     RequestError,
     UnknownOutcomeError,
 )
-from ktui._adapters.common.last_attempt import LastAttempt
-from ktui._adapters.common.running_work import running_work
+from ktui.adapters.common.last_attempt import LastAttempt
+from ktui.adapters.common.running_work import running_work
 from tests.adapters.changes.audit_lines import Make, audit_lines, phases
 from tests.adapters.changes.fake_admin import FIRST_ID, SECOND_ID, FakeAdmin
 from tests.adapters.changes.in_memory_groups import with_groups

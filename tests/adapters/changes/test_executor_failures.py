@@ -5,15 +5,15 @@ from pathlib import Path
 
 import pytest
 
-from ktui._adapters.changes.admin import ClusterInfo
-from ktui._adapters.changes.change import Change
-from ktui._adapters.changes.executor import ChangePaths
-from ktui._adapters.changes.operations.reassign import Reassign
-from ktui._adapters.changes.plan import ChangeProgress, ChangeStage
-from ktui._adapters.changes.registry import operation_for
-from ktui._adapters.changes.topic_spec import CreateTopic, DeleteTopic
-from ktui._adapters.client.requests.change_result import ChangeResult
-from ktui._adapters.common.errors import (
+from ktui.adapters.changes.admin import ClusterInfo
+from ktui.adapters.changes.change import Change
+from ktui.adapters.changes.executor import ChangePaths
+from ktui.adapters.changes.operations.reassign import Reassign
+from ktui.adapters.changes.plan import ChangeProgress, ChangeStage
+from ktui.adapters.changes.registry import operation_for
+from ktui.adapters.changes.topic_spec import CreateTopic, DeleteTopic
+from ktui.adapters.client.requests.change_result import ChangeResult
+from ktui.adapters.common.errors import (
     AuthorizationError,
     ConnectError,
     ConnectionLostError,

@@ -7,16 +7,16 @@ from unittest.mock import Mock
 
 import pytest
 
-from ktui._adapters.changes.executor import ChangeExecutor, ChangePaths
-from ktui._adapters.changes.operations import finalize_upgrade
-from ktui._adapters.changes.operations.finalize_upgrade import FinalizeUpgrade
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.client.connections.link import VersionRange
-from ktui._adapters.common.errors import ConfigError, GuardError, NothingToDoError, RequestError
-from ktui._adapters.upgrades.findings import FindingSeverity
-from ktui._adapters.upgrades.levels import ELR_VERSION, FeatureUpdate, parse_release
-from ktui._adapters.upgrades.route import Step
+from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
+from ktui.adapters.changes.operations import finalize_upgrade
+from ktui.adapters.changes.operations.finalize_upgrade import FinalizeUpgrade
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.connections.link import VersionRange
+from ktui.adapters.common.errors import ConfigError, GuardError, NothingToDoError, RequestError
+from ktui.adapters.upgrades.findings import FindingSeverity
+from ktui.adapters.upgrades.levels import ELR_VERSION, FeatureUpdate, parse_release
+from ktui.adapters.upgrades.route import Step
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.in_memory_features import InMemoryFeatures
 from tests.support.decoded import decoded

@@ -5,8 +5,8 @@ from contextlib import nullcontext
 
 import pytest
 
-from ktui._adapters.changes.change import NO_CONFIRMATION, YES, ChangeSubject, Confirmation, SubjectKind
-from ktui._adapters.changes.guard import (
+from ktui.adapters.changes.change import NO_CONFIRMATION, YES, ChangeSubject, Confirmation, SubjectKind
+from ktui.adapters.changes.guard import (
     ChangeGuard,
     GuardedChange,
     GuardName,
@@ -14,8 +14,8 @@ from ktui._adapters.changes.guard import (
     check_same_cluster,
     wrong_cluster_refusal,
 )
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.common.errors import ClusterMismatchError, GuardError
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.errors import ClusterMismatchError, GuardError
 
 ORDERS = ChangeSubject.topics("orders")
 

@@ -10,18 +10,18 @@ from typing import Any
 
 import pytest
 
-from ktui._adapters.changes.change import Change, ConfirmKind, SubjectKind
-from ktui._adapters.changes.executor import ChangeExecutor, ChangePaths
-from ktui._adapters.changes.guard import GuardName
-from ktui._adapters.changes.lock import WriteLock
-from ktui._adapters.changes.operation import Operation
-from ktui._adapters.changes.plan import ChangePlan
-from ktui._adapters.changes.registry import OPERATIONS_BY_NAME, operation_for
-from ktui._adapters.changes.waiting import WaitPolicy
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.cluster.model import Mode
-from ktui._adapters.common.errors import AuthorizationError, GuardError
-from ktui._tui.actions.commands import COMMANDS
+from ktui.adapters.changes.change import Change, ConfirmKind, SubjectKind
+from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
+from ktui.adapters.changes.guard import GuardName
+from ktui.adapters.changes.lock import WriteLock
+from ktui.adapters.changes.operation import Operation
+from ktui.adapters.changes.plan import ChangePlan
+from ktui.adapters.changes.registry import OPERATIONS_BY_NAME, operation_for
+from ktui.adapters.changes.waiting import WaitPolicy
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.cluster.model import Mode
+from ktui.adapters.common.errors import AuthorizationError, GuardError
+from ktui.tui.actions.commands import COMMANDS
 from tests.adapters.changes.audit_lines import phases
 from tests.adapters.changes.examples import EXAMPLES, Example
 from tests.adapters.changes.fake_admin import FakeAdmin

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._adapters.changes.operations.alter_config import AlterConfig
-from ktui._adapters.changes.topics.configs import ConfigOwner
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.changes.operations.alter_config import AlterConfig
+from ktui.adapters.changes.topics.configs import ConfigOwner
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.protocol.error_codes import ErrorCode
 from tests.adapters.changes.in_memory_cluster import InMemoryCluster
 
 MIN_ISR = "min.insync.replicas"

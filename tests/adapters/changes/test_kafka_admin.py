@@ -7,38 +7,38 @@ from unittest.mock import AsyncMock
 
 import pytest
 
-from ktui._adapters.changes import kafka_admin
-from ktui._adapters.changes.admin import TopicDefaults
-from ktui._adapters.changes.change import SubjectKind
-from ktui._adapters.changes.groups import coordinators as groups
-from ktui._adapters.changes.kafka_admin import BrokerAdmin
-from ktui._adapters.changes.topic_spec import CreateTopic, DeleteTopic
-from ktui._adapters.client import client
-from ktui._adapters.client.client import KafkaClient
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.connections.lane import Lane
-from ktui._adapters.client.connections.link import VersionRange
-from ktui._adapters.client.protocol.acl_operation import AclOperation
-from ktui._adapters.client.requests.api_versions import ApiVersions
-from ktui._adapters.client.requests.change_result import ChangeResult
-from ktui._adapters.client.requests.config_values import ConfigSource, ConfigValue
-from ktui._adapters.client.requests.create_topics import NewTopic
-from ktui._adapters.client.requests.delete_topics import TopicToDelete
-from ktui._adapters.client.requests.describe_cluster import ClusterDescription
-from ktui._adapters.client.requests.log_dirs import LogDirs
-from ktui._adapters.client.requests.metadata.header import MetadataBroker, MetadataHeader
-from ktui._adapters.client.types import TopicDescription
-from ktui._adapters.cluster.model import Mode
-from ktui._adapters.cluster.partitions import Partition
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.errors import (
+from ktui.adapters.changes import kafka_admin
+from ktui.adapters.changes.admin import TopicDefaults
+from ktui.adapters.changes.change import SubjectKind
+from ktui.adapters.changes.groups import coordinators as groups
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
+from ktui.adapters.changes.topic_spec import CreateTopic, DeleteTopic
+from ktui.adapters.client import client
+from ktui.adapters.client.client import KafkaClient
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.connections.link import VersionRange
+from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.client.requests.api_versions import ApiVersions
+from ktui.adapters.client.requests.change_result import ChangeResult
+from ktui.adapters.client.requests.config_values import ConfigSource, ConfigValue
+from ktui.adapters.client.requests.create_topics import NewTopic
+from ktui.adapters.client.requests.delete_topics import TopicToDelete
+from ktui.adapters.client.requests.describe_cluster import ClusterDescription
+from ktui.adapters.client.requests.log_dirs import LogDirs
+from ktui.adapters.client.requests.metadata.header import MetadataBroker, MetadataHeader
+from ktui.adapters.client.types import TopicDescription
+from ktui.adapters.cluster.model import Mode
+from ktui.adapters.cluster.partitions import Partition
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import (
     AuthorizationError,
     ConnectError,
     ConnectStep,
     NoResponseError,
     RequestError,
 )
-from ktui._adapters.groups.model import GroupListing, GroupType
+from ktui.adapters.groups.model import GroupListing, GroupType
 
 Where = tuple[int | str, Lane]
 

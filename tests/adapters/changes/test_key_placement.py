@@ -7,11 +7,11 @@ from zlib import crc32
 
 import pytest
 
-from ktui._adapters.changes.operations.produce import Produce
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.records.writing.new_records import NewRecord
+from ktui.adapters.changes.operations.produce import Produce
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.records.writing.new_records import NewRecord
 from tests.adapters.changes.audit_lines import Make
 from tests.adapters.changes.examples import Given
 from tests.adapters.changes.fake_admin import FakeAdmin

@@ -2,8 +2,8 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._adapters.changes.lock import WriteLock
-from ktui._adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.changes.lock import WriteLock
+from ktui.adapters.client.connections.config import ConnectionConfig
 
 
 def test_production_cluster_starts_locked_unless_writes_are_allowed() -> None:

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._adapters.changes.change import Change
-from ktui._adapters.changes.groups.reset_change import ResetOffsets, ResetTarget
-from ktui._adapters.changes.mistaken_timestamps import looks_like_timestamp
-from ktui._adapters.changes.operations.delete_records import DeleteRecords
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.common.errors import RequestError
+from ktui.adapters.changes.change import Change
+from ktui.adapters.changes.groups.reset_change import ResetOffsets, ResetTarget
+from ktui.adapters.changes.mistaken_timestamps import looks_like_timestamp
+from ktui.adapters.changes.operations.delete_records import DeleteRecords
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.common.errors import RequestError
 from tests.adapters.changes.in_memory_cluster import InMemoryCluster
 from tests.adapters.changes.operations.group_stage import Stage, stage
 

@@ -6,9 +6,9 @@ from unittest.mock import AsyncMock, Mock
 
 import pytest
 
-from ktui._adapters.changes.offsets_at_time import require_offsets_at_time
-from ktui._adapters.client.time_lookup.lookup import TimeLookup
-from ktui._adapters.client.types import OffsetRange
+from ktui.adapters.changes.offsets_at_time import require_offsets_at_time
+from ktui.adapters.client.time_lookup.lookup import TimeLookup
+from ktui.adapters.client.types import OffsetRange
 
 
 @pytest.mark.parametrize(

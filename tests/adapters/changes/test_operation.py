@@ -6,13 +6,13 @@ from unittest.mock import Mock
 
 import pytest
 
-from ktui._adapters.changes.connectors.offsets_operation import ConnectorOffsetsOperation
-from ktui._adapters.changes.groups.offsets_operation import OffsetsOperation
-from ktui._adapters.changes.operation import Operation
-from ktui._adapters.changes.plan import ChangeStage
-from ktui._adapters.changes.quorum.voter_operation import VoterOperation
-from ktui._adapters.changes.registry import OPERATIONS_BY_NAME
-from ktui._adapters.polling.scope import CHANGE, LIVE
+from ktui.adapters.changes.connectors.offsets_operation import ConnectorOffsetsOperation
+from ktui.adapters.changes.groups.offsets_operation import OffsetsOperation
+from ktui.adapters.changes.operation import Operation
+from ktui.adapters.changes.plan import ChangeStage
+from ktui.adapters.changes.quorum.voter_operation import VoterOperation
+from ktui.adapters.changes.registry import OPERATIONS_BY_NAME
+from ktui.adapters.polling.scope import CHANGE, LIVE
 from tests.adapters.changes.examples import EXAMPLES
 
 REQUIRED = ("subject", "command_args", "plan", "parameters", "apply")

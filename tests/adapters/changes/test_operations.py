@@ -9,31 +9,31 @@ from pathlib import Path
 
 import pytest
 
-from ktui._adapters.changes.change import Change
-from ktui._adapters.changes.executor import ChangeExecutor, ChangePaths
-from ktui._adapters.changes.operations import delete_topic
-from ktui._adapters.changes.operations.add_partitions import AddPartitions
-from ktui._adapters.changes.operations.alter_config import AlterConfig
-from ktui._adapters.changes.operations.cancel_reassignment import CancelReassignment
-from ktui._adapters.changes.operations.delete_records import DeleteRecords
-from ktui._adapters.changes.operations.delete_topics import DeleteTopics
-from ktui._adapters.changes.operations.elect_leaders import ElectLeaders
-from ktui._adapters.changes.operations.reassign import Reassign
-from ktui._adapters.changes.operations.unregister_broker import UnregisterBroker
-from ktui._adapters.changes.plan import ChangeOutcome, ChangeStage, OutcomeState
-from ktui._adapters.changes.reassignments.throttle import LEADER_RATE
-from ktui._adapters.changes.registry import operation_for
-from ktui._adapters.changes.topic_spec import DeleteTopic
-from ktui._adapters.changes.topics.configs import ConfigOwner
-from ktui._adapters.changes.waiting import WaitPolicy
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.client.requests.change_result import ChangeResult
-from ktui._adapters.client.types import TopicDescription
-from ktui._adapters.cluster.model import ClusterSnapshot
-from ktui._adapters.cluster.topics import TopicMap
-from ktui._adapters.common.errors import (
+from ktui.adapters.changes.change import Change
+from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
+from ktui.adapters.changes.operations import delete_topic
+from ktui.adapters.changes.operations.add_partitions import AddPartitions
+from ktui.adapters.changes.operations.alter_config import AlterConfig
+from ktui.adapters.changes.operations.cancel_reassignment import CancelReassignment
+from ktui.adapters.changes.operations.delete_records import DeleteRecords
+from ktui.adapters.changes.operations.delete_topics import DeleteTopics
+from ktui.adapters.changes.operations.elect_leaders import ElectLeaders
+from ktui.adapters.changes.operations.reassign import Reassign
+from ktui.adapters.changes.operations.unregister_broker import UnregisterBroker
+from ktui.adapters.changes.plan import ChangeOutcome, ChangeStage, OutcomeState
+from ktui.adapters.changes.reassignments.throttle import LEADER_RATE
+from ktui.adapters.changes.registry import operation_for
+from ktui.adapters.changes.topic_spec import DeleteTopic
+from ktui.adapters.changes.topics.configs import ConfigOwner
+from ktui.adapters.changes.waiting import WaitPolicy
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.requests.change_result import ChangeResult
+from ktui.adapters.client.types import TopicDescription
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.cluster.topics import TopicMap
+from ktui.adapters.common.errors import (
     AuthorizationError,
     ConfigError,
     ConnectionLostError,

@@ -8,11 +8,11 @@ from pathlib import Path
 
 import pytest
 
-from ktui._adapters.changes.executor import ChangeExecutor, ChangePaths
-from ktui._adapters.changes.operations.delete_topic import DeleteTopic
-from ktui._adapters.changes.optional_reads import UNKNOWN, best_effort, unknown_to_none
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.common.errors import NoResponseError
+from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
+from ktui.adapters.changes.operations.delete_topic import DeleteTopic
+from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort, unknown_to_none
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.errors import NoResponseError
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.in_memory_cluster import InMemoryCluster
 from tests.support.virtual_time import run_virtual

@@ -11,30 +11,30 @@ from unittest.mock import AsyncMock
 
 import pytest
 
-from ktui._adapters.changes import disputes
-from ktui._adapters.changes.change import Change
-from ktui._adapters.changes.groups import offsets_operation, readers
-from ktui._adapters.changes.groups.reset_change import ResetOffsets, ResetTarget
-from ktui._adapters.changes.guard import GuardName
-from ktui._adapters.changes.operations import alter_config, delete_topic
-from ktui._adapters.changes.operations.alter_config import AlterConfig
-from ktui._adapters.changes.operations.alter_configs import build_config_change
-from ktui._adapters.changes.operations.delete_group_offsets import DeleteGroupOffsets
-from ktui._adapters.changes.operations.delete_records import DeleteRecords
-from ktui._adapters.changes.operations.delete_topics import DeleteTopics, write_warnings
-from ktui._adapters.changes.outdated_plans import as_reviewed, outdated_plan_error
-from ktui._adapters.changes.plan import ChangePlan
-from ktui._adapters.changes.preconditions import unchanged
-from ktui._adapters.changes.registry import operation_for
-from ktui._adapters.changes.topic_spec import DeleteTopic
-from ktui._adapters.changes.topics.configs import ConfigOwner
-from ktui._adapters.changes.topics.definition import load_definition
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.doubt import Doubt, Verdict
-from ktui._adapters.cluster.model import Mode
-from ktui._adapters.common.errors import GuardError, NoResponseError, RequestError
-from ktui._adapters.common.suggestions import split_commands
-from ktui._tui.cli.changes import run_change
+from ktui.adapters.changes import disputes
+from ktui.adapters.changes.change import Change
+from ktui.adapters.changes.groups import offsets_operation, readers
+from ktui.adapters.changes.groups.reset_change import ResetOffsets, ResetTarget
+from ktui.adapters.changes.guard import GuardName
+from ktui.adapters.changes.operations import alter_config, delete_topic
+from ktui.adapters.changes.operations.alter_config import AlterConfig
+from ktui.adapters.changes.operations.alter_configs import build_config_change
+from ktui.adapters.changes.operations.delete_group_offsets import DeleteGroupOffsets
+from ktui.adapters.changes.operations.delete_records import DeleteRecords
+from ktui.adapters.changes.operations.delete_topics import DeleteTopics, write_warnings
+from ktui.adapters.changes.outdated_plans import as_reviewed, outdated_plan_error
+from ktui.adapters.changes.plan import ChangePlan
+from ktui.adapters.changes.preconditions import unchanged
+from ktui.adapters.changes.registry import operation_for
+from ktui.adapters.changes.topic_spec import DeleteTopic
+from ktui.adapters.changes.topics.configs import ConfigOwner
+from ktui.adapters.changes.topics.definition import load_definition
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.doubt import Doubt, Verdict
+from ktui.adapters.cluster.model import Mode
+from ktui.adapters.common.errors import GuardError, NoResponseError, RequestError
+from ktui.adapters.common.suggestions import split_commands
+from ktui.tui.cli.changes import run_change
 from tests.adapters.changes.in_memory_cluster import InMemoryCluster, with_orders
 from tests.adapters.changes.operations.group_stage import MEMBER, Stage
 from tests.tui.builders import partition
@@ -375,7 +375,7 @@ async def test_groups_that_go_offline_refuse_a_deletion_once(tmp_path: Path, mon
     InMemoryCluster(stage.admin)
     plan = await stage.plan(change)
     offline = AsyncMock(return_value=SimpleNamespace(gap="some groups are offline"))
-    monkeypatch.setattr("ktui._adapters.topic_users.groups.read_coverage", offline)
+    monkeypatch.setattr("ktui.adapters.topic_users.groups.read_coverage", offline)
     assert await refusal(stage, plan) is GuardName.OUTDATED
     plan = await stage.plan(change)
     assert readers.CONSUMERS_UNKNOWN in str(plan.warnings)

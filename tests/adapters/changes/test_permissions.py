@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._adapters.changes.change import PermissionRequirement, SubjectKind
-from ktui._adapters.changes.permissions import missing_permissions
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.protocol.acl_operation import AclOperation
-from ktui._adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.changes.change import PermissionRequirement, SubjectKind
+from ktui.adapters.changes.permissions import missing_permissions
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.client.protocol.error_codes import ErrorCode
 
 
 @pytest.mark.parametrize(

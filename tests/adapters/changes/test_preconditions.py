@@ -13,24 +13,24 @@ from unittest.mock import AsyncMock
 
 import pytest
 
-from ktui._adapters.changes.change import ConfirmKind
-from ktui._adapters.changes.executor import ChangeExecutor, ChangePaths
-from ktui._adapters.changes.groups.reset_change import ResetTarget
-from ktui._adapters.changes.guard import GuardName, GuardRefusal
-from ktui._adapters.changes.operation import PlanContext
-from ktui._adapters.changes.operations.delete_records import DeleteRecords
-from ktui._adapters.changes.operations.reassign import Reassign
-from ktui._adapters.changes.outdated_plans import as_reviewed
-from ktui._adapters.changes.preconditions import Precondition, safeguard, unchanged, verify_all
-from ktui._adapters.changes.reassignments.batched.journal_format import encode_journal, encode_moves
-from ktui._adapters.changes.registry import OPERATIONS_BY_NAME
-from ktui._adapters.changes.waiting import WaitPolicy
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.cluster.model import ClusterSnapshot, Mode
-from ktui._adapters.common.errors import GuardError, NoResponseError, NotSupportedError, RequestError
-from ktui._adapters.connectors.offsets import parse_offsets
-from ktui._adapters.schemas.subjects import SubjectVersion
+from ktui.adapters.changes.change import ConfirmKind
+from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
+from ktui.adapters.changes.groups.reset_change import ResetTarget
+from ktui.adapters.changes.guard import GuardName, GuardRefusal
+from ktui.adapters.changes.operation import PlanContext
+from ktui.adapters.changes.operations.delete_records import DeleteRecords
+from ktui.adapters.changes.operations.reassign import Reassign
+from ktui.adapters.changes.outdated_plans import as_reviewed
+from ktui.adapters.changes.preconditions import Precondition, safeguard, unchanged, verify_all
+from ktui.adapters.changes.reassignments.batched.journal_format import encode_journal, encode_moves
+from ktui.adapters.changes.registry import OPERATIONS_BY_NAME
+from ktui.adapters.changes.waiting import WaitPolicy
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.cluster.model import ClusterSnapshot, Mode
+from ktui.adapters.common.errors import GuardError, NoResponseError, NotSupportedError, RequestError
+from ktui.adapters.connectors.offsets import parse_offsets
+from ktui.adapters.schemas.subjects import SubjectVersion
 from tests.adapters.changes.audit_lines import phases
 from tests.adapters.changes.examples import CONNECT, EXAMPLES, REGISTRY
 from tests.adapters.changes.fake_admin import SECOND_ID, FakeAdmin

@@ -9,26 +9,26 @@ from unittest.mock import AsyncMock
 
 import pytest
 
-from ktui._adapters.changes.dry_run import validate_if_possible
-from ktui._adapters.changes.executor import ChangeExecutor
-from ktui._adapters.changes.guard import GuardName
-from ktui._adapters.changes.operations.add_partitions import AddPartitions
-from ktui._adapters.changes.operations.delete_topics import DeleteTopics
-from ktui._adapters.changes.outdated_plans import as_reviewed
-from ktui._adapters.changes.topic_spec import CreateTopic, DeleteTopic
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.client.requests.change_result import ChangeResult
-from ktui._adapters.cluster.model import Mode
-from ktui._adapters.common.errors import (
+from ktui.adapters.changes.dry_run import validate_if_possible
+from ktui.adapters.changes.executor import ChangeExecutor
+from ktui.adapters.changes.guard import GuardName
+from ktui.adapters.changes.operations.add_partitions import AddPartitions
+from ktui.adapters.changes.operations.delete_topics import DeleteTopics
+from ktui.adapters.changes.outdated_plans import as_reviewed
+from ktui.adapters.changes.topic_spec import CreateTopic, DeleteTopic
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.requests.change_result import ChangeResult
+from ktui.adapters.cluster.model import Mode
+from ktui.adapters.common.errors import (
     AdapterError,
     ConnectionLostError,
     GuardError,
     ProtocolError,
     RequestError,
 )
-from ktui._adapters.common.request_errors import MutedError
+from ktui.adapters.common.request_errors import MutedError
 from tests.adapters.changes.audit_lines import phases
 from tests.adapters.changes.in_memory_cluster import InMemoryCluster, with_orders
 from tests.adapters.changes.in_memory_quotas import InMemoryQuotas

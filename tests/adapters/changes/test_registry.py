@@ -4,13 +4,13 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._adapters.changes.change import CLUSTER_RESOURCE, SubjectKind
-from ktui._adapters.changes.operation import Operation
-from ktui._adapters.changes.registry import OPERATIONS_BY_NAME, operation_for
-from ktui._adapters.changes.topic_spec import CreateTopic
-from ktui._adapters.client.protocol.acl_operation import AclOperation
-from ktui._adapters.parsing.fields import FieldError, FieldTimeContext, parse_field_value
-from ktui._adapters.polling.scope import LIVE
+from ktui.adapters.changes.change import CLUSTER_RESOURCE, SubjectKind
+from ktui.adapters.changes.operation import Operation
+from ktui.adapters.changes.registry import OPERATIONS_BY_NAME, operation_for
+from ktui.adapters.changes.topic_spec import CreateTopic
+from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.parsing.fields import FieldError, FieldTimeContext, parse_field_value
+from ktui.adapters.polling.scope import LIVE
 from tests.adapters.changes.examples import EXAMPLES
 
 

@@ -8,25 +8,25 @@ from unittest.mock import AsyncMock
 
 import pytest
 
-from ktui._adapters.acls.model import CLUSTER_NAME, AclEntry, AclPatternType, Permission, ResourceKind
-from ktui._adapters.changes.acls.broker_access import broker_access_warnings
-from ktui._adapters.changes.executor import ChangeExecutor
-from ktui._adapters.changes.guard import GuardName
-from ktui._adapters.changes.operation import ApplyContext
-from ktui._adapters.changes.operations.add_partitions import AddPartitions
-from ktui._adapters.changes.operations.alter_config import AlterConfig
-from ktui._adapters.changes.operations.alter_configs import build_config_change
-from ktui._adapters.changes.operations.cancel_reassignment import CancelReassignment
-from ktui._adapters.changes.operations.delete_records import DeleteRecords
-from ktui._adapters.changes.operations.reassign import Reassign
-from ktui._adapters.changes.reassignments.batched.requests import cancel_moves
-from ktui._adapters.changes.topic_spec import DeleteTopic
-from ktui._adapters.changes.topics.configs import ConfigOwner
-from ktui._adapters.changes.waiting import WaitPolicy
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.cluster.model import Mode
-from ktui._adapters.common.errors import GuardError, NoResponseError
-from ktui._adapters.placement.model import Move
+from ktui.adapters.acls.model import CLUSTER_NAME, AclEntry, AclPatternType, Permission, ResourceKind
+from ktui.adapters.changes.acls.broker_access import broker_access_warnings
+from ktui.adapters.changes.executor import ChangeExecutor
+from ktui.adapters.changes.guard import GuardName
+from ktui.adapters.changes.operation import ApplyContext
+from ktui.adapters.changes.operations.add_partitions import AddPartitions
+from ktui.adapters.changes.operations.alter_config import AlterConfig
+from ktui.adapters.changes.operations.alter_configs import build_config_change
+from ktui.adapters.changes.operations.cancel_reassignment import CancelReassignment
+from ktui.adapters.changes.operations.delete_records import DeleteRecords
+from ktui.adapters.changes.operations.reassign import Reassign
+from ktui.adapters.changes.reassignments.batched.requests import cancel_moves
+from ktui.adapters.changes.topic_spec import DeleteTopic
+from ktui.adapters.changes.topics.configs import ConfigOwner
+from ktui.adapters.changes.waiting import WaitPolicy
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.cluster.model import Mode
+from ktui.adapters.common.errors import GuardError, NoResponseError
+from ktui.adapters.placement.model import Move
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.in_memory_cluster import InMemoryCluster
 from tests.tui.builders import kraft, partition, topic

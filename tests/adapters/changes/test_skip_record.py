@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._adapters.changes.groups import partition_reads
-from ktui._adapters.changes.kafka_admin import BrokerAdmin
-from ktui._adapters.common.errors import RequestError
+from ktui.adapters.changes.groups import partition_reads
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
+from ktui.adapters.common.errors import RequestError
 from tests.support.clusters.log_cluster import FakePartition, LogCluster
 
 

@@ -7,11 +7,11 @@ from dataclasses import replace
 
 import pytest
 
-from ktui._adapters.changes.topic_checks import check_topic_unchanged, require_topic
-from ktui._adapters.changes.waiting import WaitPolicy
-from ktui._adapters.client.types import TopicDescription
-from ktui._adapters.cluster.topic_ids import topic_id_text
-from ktui._adapters.common.errors import AuthorizationError, RequestError
+from ktui.adapters.changes.topic_checks import check_topic_unchanged, require_topic
+from ktui.adapters.changes.waiting import WaitPolicy
+from ktui.adapters.client.types import TopicDescription
+from ktui.adapters.cluster.topic_ids import topic_id_text
+from ktui.adapters.common.errors import AuthorizationError, RequestError
 from tests.adapters.changes.fake_admin import FIRST_ID, SECOND_ID, FakeAdmin
 
 BRIEF = WaitPolicy(0.05, 0.005)

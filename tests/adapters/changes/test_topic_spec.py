@@ -2,14 +2,14 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._adapters.changes.topic_spec import (
+from ktui.adapters.changes.topic_spec import (
     CreateTopic,
     format_assignment,
     parse_assignment,
     parse_configs,
     validate_create_topic,
 )
-from ktui._adapters.common.errors import ConfigError
+from ktui.adapters.common.errors import ConfigError
 
 
 def test_create_topic_with_only_a_name_is_valid() -> None:

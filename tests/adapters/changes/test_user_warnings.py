@@ -11,20 +11,20 @@ from unittest.mock import AsyncMock
 
 import pytest
 
-from ktui._adapters.changes.batch import ChangeBatch
-from ktui._adapters.changes.change import Change
-from ktui._adapters.changes.groups.reset_change import ResetOffsets, ResetTarget
-from ktui._adapters.changes.operations.add_partitions import AddPartitions
-from ktui._adapters.changes.operations.delete_records import DeleteRecords
-from ktui._adapters.changes.topic_spec import DeleteTopic
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.common.errors import AdapterError, NoResponseError
-from ktui._adapters.common.web_address import WebAddress
-from ktui._adapters.records.reading.record_stream import RecordStream
-from ktui._adapters.records.record import Record
-from ktui._adapters.schemas.subjects import SubjectRegistry
-from ktui._tui.cli.topics.changing import _plan_deletions
+from ktui.adapters.changes.batch import ChangeBatch
+from ktui.adapters.changes.change import Change
+from ktui.adapters.changes.groups.reset_change import ResetOffsets, ResetTarget
+from ktui.adapters.changes.operations.add_partitions import AddPartitions
+from ktui.adapters.changes.operations.delete_records import DeleteRecords
+from ktui.adapters.changes.topic_spec import DeleteTopic
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.errors import AdapterError, NoResponseError
+from ktui.adapters.common.web_address import WebAddress
+from ktui.adapters.records.reading.record_stream import RecordStream
+from ktui.adapters.records.record import Record
+from ktui.adapters.schemas.subjects import SubjectRegistry
+from ktui.tui.cli.topics.changing import _plan_deletions
 from tests.adapters.changes.audit_lines import Make
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.in_memory_groups import with_groups
@@ -226,7 +226,7 @@ async def test_topic_deletion_plan_lists_the_connectors_that_use_the_topic(
 async def test_deletion_plan_warns_of_unchecked_connectors_if_the_worker_fails_to_list_their_topics(
     cluster: Cluster, worker: StubWorker, monkeypatch: pytest.MonkeyPatch, status: int, is_listed: bool
 ) -> None:
-    monkeypatch.setattr("ktui._adapters.connectors.worker._REBALANCE_TIMEOUT_S", 0)
+    monkeypatch.setattr("ktui.adapters.connectors.worker._REBALANCE_TIMEOUT_S", 0)
     worker.put("router", "RUNNING", kind="source", topics="raw", transforms="route")
     worker.refuses["GET /connectors/router/topics"] = (status, {"message": "no"})
     assert ("Could not check connectors" in await cluster.warnings(DeleteTopic("orders"))) is is_listed

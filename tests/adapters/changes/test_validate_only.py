@@ -6,11 +6,11 @@ from unittest.mock import AsyncMock, Mock
 
 import pytest
 
-from ktui._adapters.changes.kafka_admin import BrokerAdmin
-from ktui._adapters.changes.registry import operation_for
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.cluster.model import Mode
-from ktui._adapters.common.errors import NotSupportedError
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
+from ktui.adapters.changes.registry import operation_for
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.cluster.model import Mode
+from ktui.adapters.common.errors import NotSupportedError
 from tests.adapters.changes.examples import EXAMPLES
 from tests.adapters.changes.fake_admin import FakeAdmin
 

@@ -7,26 +7,26 @@ from pathlib import Path
 
 import pytest
 
-from ktui._adapters.changes.change import Change
-from ktui._adapters.changes.executor import ChangeExecutor, ChangePaths
-from ktui._adapters.changes.guard import GuardName
-from ktui._adapters.changes.operations.add_voter import AddVoter
-from ktui._adapters.changes.operations.remove_voter import RemoveVoter
-from ktui._adapters.changes.quorum.listeners import parse_listener
-from ktui._adapters.changes.waiting import WaitPolicy
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.cluster.topic_ids import topic_id_text
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.errors import (
+from ktui.adapters.changes.change import Change
+from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
+from ktui.adapters.changes.guard import GuardName
+from ktui.adapters.changes.operations.add_voter import AddVoter
+from ktui.adapters.changes.operations.remove_voter import RemoveVoter
+from ktui.adapters.changes.quorum.listeners import parse_listener
+from ktui.adapters.changes.waiting import WaitPolicy
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.cluster.topic_ids import topic_id_text
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import (
     GuardError,
     NoResponseError,
     NothingToDoError,
     RequestError,
     UnknownOutcomeError,
 )
-from ktui._adapters.parsing.fields import FieldTimeContext
+from ktui.adapters.parsing.fields import FieldTimeContext
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.in_memory_quorum import LOG_END, OTHER_DISK, InMemoryQuorum
 from tests.support.broker_faults import OLD_DISK

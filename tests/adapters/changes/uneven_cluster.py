@@ -5,11 +5,11 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import Any
 
-from ktui._adapters.changes.audit import default_state_directory
-from ktui._adapters.changes.executor import ChangeExecutor, ChangePaths
-from ktui._adapters.changes.waiting import WaitPolicy
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.changes.audit import default_state_directory
+from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
+from ktui.adapters.changes.waiting import WaitPolicy
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.cluster.model import ClusterSnapshot
 from tests.adapters.changes.audit_lines import audit_lines
 from tests.adapters.changes.reassignments.batched.reassigning_cluster import SIZE, ReassigningCluster
 from tests.tui import builders

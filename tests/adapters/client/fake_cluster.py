@@ -8,12 +8,12 @@ from dataclasses import dataclass, field
 from typing import Any
 from uuid import UUID
 
-from ktui._adapters.client.connections.codec import ApiKey, _known_versions
-from ktui._adapters.client.connections.lane import Lane
-from ktui._adapters.client.connections.link import VersionRange
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.errors import AdapterError, ConnectionLostError, NoResponseError
+from ktui.adapters.client.connections.codec import ApiKey, _known_versions
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.connections.link import VersionRange
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import AdapterError, ConnectionLostError, NoResponseError
 from tests.adapters.client.connections.scripted_link import Sent, response
 
 Handler = Callable[[int, Any], Mapping[str, Any]]

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from ktui._adapters.client.reader import PartitionReader
+from ktui.adapters.client.reader import PartitionReader
 from tests.support.clusters.log_cluster import LogCluster
 
 

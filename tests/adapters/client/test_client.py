@@ -9,16 +9,16 @@ from uuid import UUID
 
 import pytest
 
-from ktui._adapters.client.client import KafkaClient, all_values, known_values
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.connections.lane import Lane
-from ktui._adapters.client.connections.link import Link
-from ktui._adapters.client.leaders import LeaderMap
-from ktui._adapters.client.protocol.error_codes import ErrorCode, error_for_code
-from ktui._adapters.client.requests.change_result import ChangeResult
-from ktui._adapters.client.retries import NO_RETRY, RetryPolicy
-from ktui._adapters.client.types import OffsetRange, OffsetSpec, TopicDescription
-from ktui._adapters.common.errors import (
+from ktui.adapters.client.client import KafkaClient, all_values, known_values
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.leaders import LeaderMap
+from ktui.adapters.client.protocol.error_codes import ErrorCode, error_for_code
+from ktui.adapters.client.requests.change_result import ChangeResult
+from ktui.adapters.client.retries import NO_RETRY, RetryPolicy
+from ktui.adapters.client.types import OffsetRange, OffsetSpec, TopicDescription
+from ktui.adapters.common.errors import (
     AdapterError,
     AuthorizationError,
     ClusterMismatchError,

@@ -18,48 +18,48 @@ from unittest.mock import patch
 
 import pytest
 
-from ktui._adapters.backups.backup import BackupOptions, back_up_topic, backup_warnings
-from ktui._adapters.changes.groups.partition_reads import record_to_skip
-from ktui._adapters.changes.kafka_admin import BrokerAdmin
-from ktui._adapters.cluster.model import ClusterSnapshot
-from ktui._adapters.cluster.topics import TopicMap
-from ktui._adapters.common.errors import AdapterError
-from ktui._adapters.connectors.failed_record import find_failed_record
-from ktui._adapters.connectors.model import Connector
-from ktui._adapters.connectors.status_log import read_state_times
-from ktui._adapters.dlq.causes import CauseCounter
-from ktui._adapters.dlq.dead_letter import parse_dead_letter
-from ktui._adapters.dlq.journal import (
+from ktui.adapters.backups.backup import BackupOptions, back_up_topic, backup_warnings
+from ktui.adapters.changes.groups.partition_reads import record_to_skip
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.cluster.topics import TopicMap
+from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.connectors.failed_record import find_failed_record
+from ktui.adapters.connectors.model import Connector
+from ktui.adapters.connectors.status_log import read_state_times
+from ktui.adapters.dlq.causes import CauseCounter
+from ktui.adapters.dlq.dead_letter import parse_dead_letter
+from ktui.adapters.dlq.journal import (
     BatchOutcome,
     JournalBatch,
     ProducedRecordLocation,
     check_batch_outcome,
 )
-from ktui._adapters.dlq.originals import OriginalFetcher
-from ktui._adapters.groups.causes.facts import PartitionFacts
-from ktui._adapters.groups.causes.inspector import PartitionInspector
-from ktui._adapters.groups.history.log_reader import read_group_log
-from ktui._adapters.groups.model import PartitionOffset
-from ktui._adapters.groups.unread import read_first_records
-from ktui._adapters.records.filters.parser import parse_filter
-from ktui._adapters.records.key_stats.sampler import sample_keys
-from ktui._adapters.records.partitioning.learner import PartitionerLearner
-from ktui._adapters.records.reading.context import TailContext
-from ktui._adapters.records.reading.count_back import adjust_starts_for_gaps
-from ktui._adapters.records.reading.newest import fetch_recent_records
-from ktui._adapters.records.reading.partition_cursor import PartitionCursor
-from ktui._adapters.records.reading.record_buffer import RecordQueue
-from ktui._adapters.records.reading.sampling import KeySampler
-from ktui._adapters.records.reading.start import create_topic_lookup, stream_tail
-from ktui._adapters.records.record import Record, TimestampType
-from ktui._adapters.records.resend.lookups import fetch_full_record
-from ktui._adapters.records.search.start import open_search
-from ktui._adapters.records.tail_spec import TailSpec
-from ktui._adapters.records.tail_start import Earliest, LastRecords
-from ktui._compat.retired.records import assign_start_offsets
+from ktui.adapters.dlq.originals import OriginalFetcher
+from ktui.adapters.groups.causes.facts import PartitionFacts
+from ktui.adapters.groups.causes.inspector import PartitionInspector
+from ktui.adapters.groups.history.log_reader import read_group_log
+from ktui.adapters.groups.model import PartitionOffset
+from ktui.adapters.groups.unread import read_first_records
+from ktui.adapters.records.filters.parser import parse_filter
+from ktui.adapters.records.key_stats.sampler import sample_keys
+from ktui.adapters.records.partitioning.learner import PartitionerLearner
+from ktui.adapters.records.reading.context import TailContext
+from ktui.adapters.records.reading.count_back import adjust_starts_for_gaps
+from ktui.adapters.records.reading.newest import fetch_recent_records
+from ktui.adapters.records.reading.partition_cursor import PartitionCursor
+from ktui.adapters.records.reading.record_buffer import RecordQueue
+from ktui.adapters.records.reading.sampling import KeySampler
+from ktui.adapters.records.reading.start import create_topic_lookup, stream_tail
+from ktui.adapters.records.record import Record, TimestampType
+from ktui.adapters.records.resend.lookups import fetch_full_record
+from ktui.adapters.records.search.start import open_search
+from ktui.adapters.records.tail_spec import TailSpec
+from ktui.adapters.records.tail_start import Earliest, LastRecords
 from tests.support.clients.dead_letters import connect_headers
 from tests.support.clusters.log_cluster import BROKERS, NOW_MS, PRODUCER_ID, ZSTD, FakePartition, LogCluster
 from tests.support.clusters.segment_cluster import SegmentCluster
+from tests.support.leftovers.records import assign_start_offsets
 from tests.support.records import record
 from tests.support.virtual_time import run_virtual
 
@@ -191,7 +191,7 @@ async def key_stats(wanted: Wanted) -> str | None:
 async def backup(wanted: Wanted) -> str | None:
     topic = await wanted.admin.topic(TOPIC)
     assert topic is not None
-    configs = patch("ktui._adapters.client.client.describe_topic_configs_all", return_value={})
+    configs = patch("ktui.adapters.client.client.describe_topic_configs_all", return_value={})
     with TemporaryDirectory() as directory, configs:
         options = BackupOptions(Path(directory, "file"), timeout_s=5)
         result = await back_up_topic(wanted.cluster.client, topic, options, topic_bytes=None)

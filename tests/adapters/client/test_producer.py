@@ -12,10 +12,10 @@ from typing import Any, TypeVar
 
 import pytest
 
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.producer import Producer
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.common.errors import (
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.producer import Producer
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.common.errors import (
     AdapterError,
     AuthorizationError,
     ConnectError,
@@ -23,8 +23,8 @@ from ktui._adapters.common.errors import (
     RequestError,
     UnknownOutcomeError,
 )
-from ktui._adapters.records.writing.buffered_writer import BufferedWriter
-from ktui._adapters.records.writing.new_records import NewRecord, ProduceResult
+from ktui.adapters.records.writing.buffered_writer import BufferedWriter
+from ktui.adapters.records.writing.new_records import NewRecord, ProduceResult
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.in_memory_dead_letters import InMemoryDeadLetters
 from tests.support.virtual_time import run_virtual

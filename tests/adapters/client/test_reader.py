@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.connections.link import VersionRange
-from ktui._adapters.client.reader import OffsetOutOfRangeError, RecordSet
-from ktui._adapters.common.errors import AuthorizationError, NoResponseError, ProtocolError, RequestError
-from ktui._adapters.records.reading.record_stream import END_OF_LOG, RecordStream
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.link import VersionRange
+from ktui.adapters.client.reader import OffsetOutOfRangeError, RecordSet
+from ktui.adapters.common.errors import AuthorizationError, NoResponseError, ProtocolError, RequestError
+from ktui.adapters.records.reading.record_stream import END_OF_LOG, RecordStream
 from tests.adapters.client.reader_helpers import reader_of
 from tests.support.clusters.log_cluster import ZSTD, LogCluster
 

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from ktui._adapters.cluster.events import SourceName, Stamp, TopicState
-from ktui._adapters.cluster.model import Broker, BrokerState
-from ktui._adapters.cluster.partitions import Partition
-from ktui._adapters.cluster.topics import Topic, TopicSettings
-from ktui._compat.retired.cluster import build_table
+from ktui.adapters.cluster.events import SourceName, Stamp, TopicState
+from ktui.adapters.cluster.model import Broker, BrokerState
+from ktui.adapters.cluster.partitions import Partition
+from ktui.adapters.cluster.topics import Topic, TopicSettings
+from tests.support.clusters.tables import build_table
 
 
 def stamp(seen_at: float = 100.0, source: SourceName = SourceName.POLL) -> Stamp:

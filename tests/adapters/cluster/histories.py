@@ -7,7 +7,7 @@ import random
 from collections.abc import Iterator
 from typing import Any
 
-from ktui._adapters.cluster.events import (
+from ktui.adapters.cluster.events import (
     BrokersChanged,
     ClusterEvent,
     ClusterIdentified,
@@ -24,7 +24,7 @@ from ktui._adapters.cluster.events import (
     TopicsReplaced,
     VersionsInferred,
 )
-from ktui._adapters.cluster.model import (
+from ktui.adapters.cluster.model import (
     ClusterSnapshot,
     Controller,
     ControllerProbe,
@@ -33,8 +33,8 @@ from ktui._adapters.cluster.model import (
     Quorum,
     QuorumReplica,
 )
-from ktui._adapters.cluster.partitions import partitions
-from ktui._adapters.cluster.topics import TopicSettings
+from ktui.adapters.cluster.partitions import partitions
+from ktui.adapters.cluster.topics import TopicSettings
 from tests.adapters.cluster.clusters import broker, partition, state, table
 
 BEGAN = 1_700_000_000.0

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from ktui._adapters.cluster.broker_registry import BrokerRegistry
-from ktui._adapters.cluster.model import BrokerState
+from ktui.adapters.cluster.broker_registry import BrokerRegistry
+from ktui.adapters.cluster.model import BrokerState
 from tests.adapters.cluster.clusters import broker
 
 

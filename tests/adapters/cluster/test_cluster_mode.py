@@ -1,8 +1,8 @@
 from __future__ import annotations
 
-from ktui._adapters.cluster.cluster_mode import ClusterModeTracker
-from ktui._adapters.cluster.events import ClusterIdentified, SourceName, Stamp
-from ktui._adapters.cluster.model import ClusterSnapshot, Migration, Mode
+from ktui.adapters.cluster.cluster_mode import ClusterModeTracker
+from ktui.adapters.cluster.events import ClusterIdentified, SourceName, Stamp
+from ktui.adapters.cluster.model import ClusterSnapshot, Migration, Mode
 
 MIGRATION = Migration(101, 5, 812, 1_700_000_000.0, (1, 2))
 

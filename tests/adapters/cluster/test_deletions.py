@@ -2,12 +2,12 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from ktui._adapters.cluster.deletions import DeletionBlockers, find_deletion_blockers
-from ktui._adapters.cluster.health import ALL_HEALTHY
-from ktui._adapters.cluster.model import Broker, BrokerState, ClusterSnapshot
-from ktui._adapters.cluster.partitions import Partition
-from ktui._adapters.cluster.topics import Topic, TopicMap
-from ktui._compat.retired.cluster import build_table
+from ktui.adapters.cluster.deletions import DeletionBlockers, find_deletion_blockers
+from ktui.adapters.cluster.health import ALL_HEALTHY
+from ktui.adapters.cluster.model import Broker, BrokerState, ClusterSnapshot
+from ktui.adapters.cluster.partitions import Partition
+from ktui.adapters.cluster.topics import Topic, TopicMap
+from tests.support.clusters.tables import build_table
 
 REPLICAS = ((1, 2), (2, 3))
 TABLE = build_table(Partition(index, row[0], 0, row, row, (), 0) for index, row in enumerate(REPLICAS))

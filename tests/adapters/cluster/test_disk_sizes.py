@@ -2,9 +2,9 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._adapters.cluster.disk_sizes import SizeStore
-from ktui._adapters.cluster.events import LogDirsObserved
-from ktui._adapters.cluster.topics import Topic, TopicMap
+from ktui.adapters.cluster.disk_sizes import SizeStore
+from ktui.adapters.cluster.events import LogDirsObserved
+from ktui.adapters.cluster.topics import Topic, TopicMap
 from tests.adapters.cluster.clusters import stamp, topic
 
 

@@ -6,8 +6,8 @@ from functools import partial
 
 import pytest
 
-from ktui._adapters.cluster.dual_write import without_lost_controller
-from ktui._adapters.cluster.events import (
+from ktui.adapters.cluster.dual_write import without_lost_controller
+from ktui.adapters.cluster.events import (
     ClusterIdentified,
     ControllerChanged,
     ControllersAsked,
@@ -15,7 +15,7 @@ from ktui._adapters.cluster.events import (
     SourceState,
     Stamp,
 )
-from ktui._adapters.cluster.model import (
+from ktui.adapters.cluster.model import (
     REASSIGNMENTS,
     VERSIONS,
     ClusterSnapshot,
@@ -25,8 +25,8 @@ from ktui._adapters.cluster.model import (
     Mode,
     ReadFailure,
 )
-from ktui._adapters.common.errors import FailureKind, NoResponseError
-from ktui._adapters.live.snapshot_reducer import SnapshotReducer
+from ktui.adapters.common.errors import FailureKind, NoResponseError
+from ktui.adapters.live.snapshot_reducer import SnapshotReducer
 from tests.support.broker_faults import cluster
 from tests.tui.builders import NOW, broker
 

@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from ktui._adapters.client.protocol.error_codes import ErrorCode, error_for_code
-from ktui._adapters.cluster.model import ReadFailure, broker_location
-from ktui._adapters.common.errors import AllAddressesFailedError, ConnectError, ConnectStep, FailureKind
-from ktui._adapters.recordings.json_codec import from_plain, to_plain
+from ktui.adapters.client.protocol.error_codes import ErrorCode, error_for_code
+from ktui.adapters.cluster.model import ReadFailure, broker_location
+from ktui.adapters.common.errors import AllAddressesFailedError, ConnectError, ConnectStep, FailureKind
+from ktui.adapters.recordings.json_codec import from_plain, to_plain
 
 
 def recorded(code: ErrorCode, message: str) -> ReadFailure:

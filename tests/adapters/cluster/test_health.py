@@ -8,7 +8,7 @@ from unittest.mock import Mock
 
 import pytest
 
-from ktui._adapters.cluster.health import (
+from ktui.adapters.cluster.health import (
     ALL_HEALTHY,
     PartitionClass,
     PartitionHealth,
@@ -20,10 +20,10 @@ from ktui._adapters.cluster.health import (
     unhealthy_partitions,
     update_health,
 )
-from ktui._adapters.cluster.partitions import NO_LEADER, NOT_LOADED, changed_rows
-from ktui._adapters.cluster.replica_sets import lookup_replicas
-from ktui._compat.retired.cluster import build_table
+from ktui.adapters.cluster.partitions import NO_LEADER, NOT_LOADED, changed_rows
+from ktui.adapters.cluster.replica_sets import lookup_replicas
 from tests.adapters.cluster.clusters import partition, table
+from tests.support.clusters.tables import build_table
 
 
 @pytest.mark.parametrize(

@@ -7,9 +7,9 @@ from unittest.mock import Mock
 
 import pytest
 
-from ktui._adapters.cluster import leaderless
-from ktui._adapters.cluster.leaderless import has_electable_replica
-from ktui._adapters.cluster.topics import Topic
+from ktui.adapters.cluster import leaderless
+from ktui.adapters.cluster.leaderless import has_electable_replica
+from ktui.adapters.cluster.topics import Topic
 from tests.tui.builders import kraft, partition, topic
 
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._adapters.cluster.events import (
+from ktui.adapters.cluster.events import (
     BrokersChanged,
     ControllerChanged,
     PartitionsChanged,
@@ -12,16 +12,16 @@ from ktui._adapters.cluster.events import (
     TopicsReplaced,
     VersionsInferred,
 )
-from ktui._adapters.cluster.health import PartitionClass, PartitionHealth
-from ktui._adapters.cluster.min_isr import has_strict_min_isr
-from ktui._adapters.cluster.model import Controller
-from ktui._adapters.cluster.topics import TopicSettings
-from ktui._adapters.live.reducer import TimelineReducer
-from ktui._compat.retired.cluster import build_table
-from ktui._tui.cli.cluster.status_check import health_exit_code
-from ktui._tui.cli.cluster.status_json import count_unhealthy_partitions, unhealthy_partitions
-from ktui._tui.cli.exits import ExitCode
+from ktui.adapters.cluster.health import PartitionClass, PartitionHealth
+from ktui.adapters.cluster.min_isr import has_strict_min_isr
+from ktui.adapters.cluster.model import Controller
+from ktui.adapters.cluster.topics import TopicSettings
+from ktui.adapters.live.reducer import TimelineReducer
+from ktui.tui.cli.cluster.status_check import health_exit_code
+from ktui.tui.cli.cluster.status_json import count_unhealthy_partitions, unhealthy_partitions
+from ktui.tui.cli.exits import ExitCode
 from tests.adapters.cluster.clusters import broker, partition, stamp, state
+from tests.support.clusters.tables import build_table
 
 ONE_REPLICA = build_table([partition(0, replicas=(1,), isr=(1,))])
 

@@ -6,14 +6,14 @@ from dataclasses import replace
 
 import pytest
 
-from ktui._adapters.cluster.model import (
+from ktui.adapters.cluster.model import (
     MISSING_LISTENER,
     REASSIGNMENTS,
     BrokerState,
     ClusterSnapshot,
     ReadFailure,
 )
-from ktui._adapters.cluster.partition_states import (
+from ktui.adapters.cluster.partition_states import (
     are_all_ok,
     described_partitions,
     has_problem,
@@ -26,9 +26,9 @@ from ktui._adapters.cluster.partition_states import (
     summarize_topic,
     under_replicated_flags,
 )
-from ktui._adapters.cluster.partitions import NOT_LOADED, partitions
-from ktui._adapters.cluster.problems.stalls import Stalls
-from ktui._adapters.cluster.topics import Topic, TopicSettings
+from ktui.adapters.cluster.partitions import NOT_LOADED, partitions
+from ktui.adapters.cluster.problems.stalls import Stalls
+from ktui.adapters.cluster.topics import Topic, TopicSettings
 from tests.support.decoded import decoded
 from tests.tui.builders import NOW, broker, kraft, partition, topic
 

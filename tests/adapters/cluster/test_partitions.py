@@ -5,9 +5,9 @@ from array import array
 
 import pytest
 
-from ktui._adapters.cluster import partitions as p
-from ktui._compat.retired.cluster import build_table
+from ktui.adapters.cluster import partitions as p
 from tests.adapters.cluster.clusters import partition, table
+from tests.support.clusters.tables import build_table
 
 
 def test_partition_table_sorts_rows_by_partition_number() -> None:

@@ -7,13 +7,13 @@ from dataclasses import replace
 
 import pytest
 
-from ktui._adapters.cluster.events import MovingChanged, TopicsReplaced, TopicState
-from ktui._adapters.cluster.topics import TopicSettings
-from ktui._adapters.live.snapshot_reducer import SnapshotReducer
-from ktui._adapters.recordings.event_codec import decode_topics, encode_topics
-from ktui._adapters.recordings.json_codec import from_plain, to_plain
-from ktui._tui.cli.topics.json import topic_document
-from ktui._tui.text.labels import topic_health_text
+from ktui.adapters.cluster.events import MovingChanged, TopicsReplaced, TopicState
+from ktui.adapters.cluster.topics import TopicSettings
+from ktui.adapters.live.snapshot_reducer import SnapshotReducer
+from ktui.adapters.recordings.event_codec import decode_topics, encode_topics
+from ktui.adapters.recordings.json_codec import from_plain, to_plain
+from ktui.tui.cli.topics.json import topic_document
+from ktui.tui.text.labels import topic_health_text
 from tests.adapters.cluster.clusters import stamp
 from tests.tui.builders import kraft, partition, topic
 

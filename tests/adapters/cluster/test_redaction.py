@@ -2,8 +2,8 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._adapters.cluster.events import SENSITIVE
-from ktui._adapters.cluster.redaction import is_sensitive, redact_value
+from ktui.adapters.cluster.events import SENSITIVE
+from ktui.adapters.cluster.redaction import is_sensitive, redact_value
 
 
 @pytest.mark.parametrize(

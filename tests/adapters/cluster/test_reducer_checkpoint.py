@@ -2,7 +2,7 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._adapters.live.reducer import TimelineReducer
+from ktui.adapters.live.reducer import TimelineReducer
 from tests.adapters.cluster.histories import history, snapshot_content
 
 CHECKPOINTED = {

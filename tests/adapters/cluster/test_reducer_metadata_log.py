@@ -6,7 +6,7 @@ from dataclasses import replace
 
 import pytest
 
-from ktui._adapters.cluster.events import (
+from ktui.adapters.cluster.events import (
     BrokersChanged,
     ControllerChanged,
     MovingChanged,
@@ -14,8 +14,8 @@ from ktui._adapters.cluster.events import (
     SourceState,
     TopicsReplaced,
 )
-from ktui._adapters.cluster.model import BrokerState, ClusterSnapshot, Controller
-from ktui._adapters.live.reducer import TimelineReducer
+from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, Controller
+from ktui.adapters.live.reducer import TimelineReducer
 from tests.adapters.cluster.clusters import broker, stamp, state, table
 
 LOG = SourceName.METADATA_LOG

@@ -14,8 +14,8 @@ from typing import Any
 
 import pytest
 
-from ktui._adapters.cluster import replica_sets
-from ktui._adapters.cluster.replica_sets import (
+from ktui.adapters.cluster import replica_sets
+from ktui.adapters.cluster.replica_sets import (
     EMPTY_REPLICA_SET,
     NO_PREFERRED_LEADER,
     UNREPORTED_REPLICA_SET,

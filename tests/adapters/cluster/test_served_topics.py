@@ -7,12 +7,12 @@ from unittest.mock import Mock
 
 import pytest
 
-from ktui._adapters.cluster.broker_shares import BrokerShare, in_sync_counts
-from ktui._adapters.cluster.partitions import NO_LEADER, NOT_LOADED, partition_at
-from ktui._adapters.cluster.served_topics import ServedTopics
-from ktui._adapters.cluster.topics import TopicMap
-from ktui._compat.retired.cluster import build_table
+from ktui.adapters.cluster.broker_shares import BrokerShare, in_sync_counts
+from ktui.adapters.cluster.partitions import NO_LEADER, NOT_LOADED, partition_at
+from ktui.adapters.cluster.served_topics import ServedTopics
+from ktui.adapters.cluster.topics import TopicMap
 from tests.adapters.cluster.clusters import partition, topic
+from tests.support.clusters.tables import build_table
 
 
 def test_down_broker_is_not_shown_as_a_leader_or_an_isr_member():

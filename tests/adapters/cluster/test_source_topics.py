@@ -5,12 +5,12 @@ from dataclasses import replace
 
 import pytest
 
-from ktui._adapters.cluster.events import TopicsReplaced, TopicState
-from ktui._adapters.cluster.partitions import Partition, partitions, unpack_changed_rows
-from ktui._adapters.cluster.source_topics import SourceTopics
-from ktui._adapters.cluster.topics import CHUNK_SIZE, Topic, TopicMap, TopicSettings
-from ktui._compat.retired.cluster import build_table
+from ktui.adapters.cluster.events import TopicsReplaced, TopicState
+from ktui.adapters.cluster.partitions import Partition, partitions, unpack_changed_rows
+from ktui.adapters.cluster.source_topics import SourceTopics
+from ktui.adapters.cluster.topics import CHUNK_SIZE, Topic, TopicMap, TopicSettings
 from tests.adapters.cluster.clusters import partition, stamp, state
+from tests.support.clusters.tables import build_table
 
 
 def test_topic_health_is_not_recomputed_if_only_the_offline_replicas_change() -> None:

@@ -2,7 +2,7 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._adapters.cluster.topic_names import is_internal_name, topic_collision_error, topic_name_error
+from ktui.adapters.cluster.topic_names import is_internal_name, topic_collision_error, topic_name_error
 
 
 @pytest.mark.parametrize("name", ["a", "orders", "a.b_c-D9", "...", "._.", "x" * 249, "__mine"])

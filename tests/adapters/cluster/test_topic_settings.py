@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from ktui._adapters.client.protocol.topic_settings import topic_settings
+from ktui.adapters.client.protocol.topic_settings import topic_settings
 
 ROOT = Path(__file__).parents[3]
 

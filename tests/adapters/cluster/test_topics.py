@@ -4,8 +4,8 @@ import random
 
 import pytest
 
-from ktui._adapters.cluster.broker_shares import BrokerShare
-from ktui._adapters.cluster.topics import CHUNK_SIZE, TopicMap
+from ktui.adapters.cluster.broker_shares import BrokerShare
+from ktui.adapters.cluster.topics import CHUNK_SIZE, TopicMap
 from tests.adapters.cluster.clusters import topic
 
 

@@ -5,7 +5,7 @@ import os
 
 import pytest
 
-from ktui._adapters.common.atomic_file import write_atomically
+from ktui.adapters.common.atomic_file import write_atomically
 
 
 def test_atomic_write_keeps_the_permissions_and_symlink_of_an_existing_file(tmp_path):

@@ -5,7 +5,7 @@ import gc
 
 import pytest
 
-from ktui._adapters.common.concurrency import shielded
+from ktui.adapters.common.concurrency import shielded
 
 
 async def test_shielded_task_propagates_results_and_errors() -> None:

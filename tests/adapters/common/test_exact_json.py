@@ -2,7 +2,7 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._adapters.common.exact_json import (
+from ktui.adapters.common.exact_json import (
     DuplicateFieldError,
     dump_exact_json,
     parse_json,

@@ -4,15 +4,15 @@ import random
 
 import pytest
 
-from ktui._adapters.common.formats import (
+from ktui.adapters.common.formats import (
     first_few,
     format_limit,
     format_size,
     format_throughput,
     name_brokers,
 )
-from ktui._adapters.parsing.sizes import parse_size_bytes
-from ktui._tui.text.formats import size
+from ktui.adapters.parsing.sizes import parse_size_bytes
+from ktui.tui.text.formats import size
 
 
 def test_formatted_sizes_and_rates_parse_back_to_within_five_percent():

@@ -6,7 +6,7 @@ from collections.abc import Iterator
 
 import pytest
 
-from ktui._adapters.common.gc_tuning import (
+from ktui.adapters.common.gc_tuning import (
     MIN_OBJECTS_TO_FREEZE,
     collect_with_short_pauses,
     freeze_allocations,

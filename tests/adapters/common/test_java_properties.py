@@ -7,8 +7,8 @@ from pathlib import Path
 
 import pytest
 
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.common.java_properties import parse_properties, read_properties
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.common.java_properties import parse_properties, read_properties
 
 
 @pytest.mark.parametrize(

@@ -6,8 +6,8 @@ from pathlib import Path
 
 import pytest
 
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.common.json_file import read_json
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.common.json_file import read_json
 
 
 def test_read_json_accepts_a_bom_and_crlf(tmp_path: Path) -> None:

@@ -7,8 +7,8 @@ import re
 
 import pytest
 
-from ktui._adapters.common.decoded_text import NULL, DecodedText, RecordPart, TextForm
-from ktui._adapters.common.masking import MaskRule, Masks
+from ktui.adapters.common.decoded_text import NULL, DecodedText, RecordPart, TextForm
+from ktui.adapters.common.masking import MaskRule, Masks
 
 
 def masked(

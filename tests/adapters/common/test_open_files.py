@@ -7,11 +7,11 @@ import resource
 
 import pytest
 
-from ktui._adapters.authentication.security import Security
-from ktui._adapters.client.connections.reasons import describe_connect_error
-from ktui._adapters.common.errors import ConnectStep
-from ktui._adapters.common.open_files import raise_open_file_limit
-from ktui._adapters.live.advice import connection_advice
+from ktui.adapters.authentication.security import Security
+from ktui.adapters.client.connections.reasons import describe_connect_error
+from ktui.adapters.common.errors import ConnectStep
+from ktui.adapters.common.open_files import raise_open_file_limit
+from ktui.adapters.live.advice import connection_advice
 
 UNLIMITED = resource.RLIM_INFINITY
 

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._adapters.common.password_hints import describe_stray_whitespace
-from ktui._adapters.common.secret import Secret
+from ktui.adapters.common.password_hints import describe_stray_whitespace
+from ktui.adapters.common.secret import Secret
 
 
 @pytest.mark.parametrize(

@@ -3,7 +3,7 @@ from __future__ import annotations
 import subprocess
 import sys
 
-from ktui._adapters.common.relaunch import module_command
+from ktui.adapters.common.relaunch import module_command
 from tests.support.programs.terminal import ROOT
 
 

@@ -7,9 +7,9 @@ import traceback
 
 import pytest
 
-from ktui._adapters.authentication.security import Mechanism, OAuthLogin, PasswordLogin, Security
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.common.secret import Secret
+from ktui.adapters.authentication.security import Mechanism, OAuthLogin, PasswordLogin, Security
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.secret import Secret
 
 
 def test_a_secret_prints_as_asterisks() -> None:

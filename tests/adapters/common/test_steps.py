@@ -7,7 +7,7 @@ from operator import itemgetter
 
 import pytest
 
-from ktui._adapters.common.steps import ITEMS_PER_STEP, equal_in_steps, run_steps_sync, sorted_in_steps
+from ktui.adapters.common.steps import ITEMS_PER_STEP, equal_in_steps, run_steps_sync, sorted_in_steps
 
 
 @pytest.mark.parametrize("size", [0, 1, ITEMS_PER_STEP, 5 * ITEMS_PER_STEP + 3])

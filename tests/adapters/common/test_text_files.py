@@ -9,8 +9,8 @@ from pathlib import Path
 
 import pytest
 
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.common.text_files import decode_text_file, is_utf_16, read_text
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.common.text_files import decode_text_file, is_utf_16, read_text
 
 LETTERS = 'ab=" {}\tü€😀\n'
 

@@ -5,7 +5,7 @@ from fnmatch import fnmatchcase
 
 import pytest
 
-from ktui._adapters.common.topic_patterns import matches
+from ktui.adapters.common.topic_patterns import matches
 
 
 def test_topic_wildcards_match_as_in_a_shell() -> None:

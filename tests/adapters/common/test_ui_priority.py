@@ -6,9 +6,9 @@ from types import SimpleNamespace
 
 import pytest
 
-from ktui._adapters.common import ui_priority
-from ktui._adapters.common.idle_ui import wait_for_idle_ui
-from ktui._adapters.common.ui_priority import MAX_PAUSE_S, MIN_RUN_S, ScreenPriority
+from ktui.adapters.common import ui_priority
+from ktui.adapters.common.idle_ui import wait_for_idle_ui
+from ktui.adapters.common.ui_priority import MAX_PAUSE_S, MIN_RUN_S, ScreenPriority
 
 
 def test_background_work_proceeds_while_the_ui_is_idle() -> None:

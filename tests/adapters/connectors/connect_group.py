@@ -5,7 +5,7 @@ from __future__ import annotations
 import struct
 from collections.abc import Mapping
 
-from ktui._adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.codec import ApiKey
 from tests.adapters.changes.responding_link import Responder
 
 

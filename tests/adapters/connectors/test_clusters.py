@@ -8,20 +8,20 @@ from pathlib import Path
 
 import pytest
 
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.common.errors import ConfigError, NoResponseError, RequestError
-from ktui._adapters.common.web_address import parse_web_addresses
-from ktui._adapters.connectors import clusters
-from ktui._adapters.connectors.clusters import (
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.errors import ConfigError, NoResponseError, RequestError
+from ktui.adapters.common.web_address import parse_web_addresses
+from ktui.adapters.connectors import clusters
+from ktui.adapters.connectors.clusters import (
     choose_worker_for_create,
     create_workers,
     find_connector_worker,
     list_all_connectors,
     worker_at,
 )
-from ktui._adapters.connectors.model import Connector, ConnectorsSnapshot
-from ktui._adapters.connectors.poller import ConnectorPollerGroup, WorkerGrouping, merge_connector_snapshots
-from ktui._adapters.connectors.problems import are_connectors_known
+from ktui.adapters.connectors.model import Connector, ConnectorsSnapshot
+from ktui.adapters.connectors.poller import ConnectorPollerGroup, WorkerGrouping, merge_connector_snapshots
+from ktui.adapters.connectors.problems import are_connectors_known
 from tests.adapters.connectors.stub_worker import StubWorker
 
 CERTIFICATES = Path(__file__).parents[2] / "support" / "certificates"

@@ -6,8 +6,8 @@ from pathlib import Path
 
 import pytest
 
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.connectors.config_file import read_config, read_initial_state, read_settings
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.connectors.config_file import read_config, read_initial_state, read_settings
 
 
 @pytest.fixture

@@ -6,9 +6,9 @@ from collections.abc import Mapping
 
 import pytest
 
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.common.secret import Secret
-from ktui._adapters.connectors.configuration import ConfigSecrets, ConnectorConfig
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.common.secret import Secret
+from ktui.adapters.connectors.configuration import ConfigSecrets, ConnectorConfig
 
 URL = "jdbc:pg://me:hunter2@db/x?user=a&password=hunter3"
 

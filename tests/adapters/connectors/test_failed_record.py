@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._adapters.connectors.failed_record import location_from_trace
+from ktui.adapters.connectors.failed_record import location_from_trace
 
 
 @pytest.mark.parametrize(

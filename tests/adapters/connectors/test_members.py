@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from typing import Any, cast
 
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.cluster.model import Broker, BrokerState, ClusterSnapshot
-from ktui._adapters.connectors.members import ConnectMembers
-from ktui._adapters.connectors.model import Connector, ConnectorTask
-from ktui._adapters.timeline.connector_changes import ConnectorChangeDetector
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.cluster.model import Broker, BrokerState, ClusterSnapshot
+from ktui.adapters.connectors.members import ConnectMembers
+from ktui.adapters.connectors.model import Connector, ConnectorTask
+from ktui.adapters.timeline.connector_changes import ConnectorChangeDetector
 from tests.adapters.changes.responding_link import RespondingLink
 from tests.adapters.client.fake_cluster import KnownBrokers
 from tests.adapters.connectors.connect_group import connect_group

@@ -2,8 +2,8 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.connectors.offsets import merge_offsets, parse_offsets
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.connectors.offsets import merge_offsets, parse_offsets
 
 
 def test_connector_offsets_on_the_command_line_override_offsets_from_the_file() -> None:

@@ -7,11 +7,11 @@ from collections.abc import Sequence
 
 import pytest
 
-from ktui._adapters.common.errors import NoResponseError
-from ktui._adapters.common.web_address import WebAddress
-from ktui._adapters.connectors import poller
-from ktui._adapters.connectors.model import Connector, ConnectorsSnapshot
-from ktui._adapters.connectors.worker import ConnectWorker
+from ktui.adapters.common.errors import NoResponseError
+from ktui.adapters.common.web_address import WebAddress
+from ktui.adapters.connectors import poller
+from ktui.adapters.connectors.model import Connector, ConnectorsSnapshot
+from ktui.adapters.connectors.worker import ConnectWorker
 
 FOUND = (Connector("a", "sink", "RUNNING", "w"),)
 

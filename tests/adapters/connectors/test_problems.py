@@ -6,21 +6,21 @@ from math import inf
 
 import pytest
 
-from ktui._adapters.cluster.model import ClusterSnapshot
-from ktui._adapters.connectors.model import (
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.connectors.model import (
     CONNECT_NOT_CONFIGURED,
     Connector,
     ConnectorsSnapshot,
     ConnectorTask,
 )
-from ktui._adapters.connectors.problems import (
+from ktui.adapters.connectors.problems import (
     RESTART_GRACE_S,
     are_connectors_known,
     connector_problems,
     problem_keys_by_group,
 )
-from ktui._adapters.live.problem_detector import ProblemDetector
-from ktui._adapters.problems.model import Problem, ProblemImpact, ProblemKind, Severity, SuggestedAction
+from ktui.adapters.live.problem_detector import ProblemDetector
+from ktui.adapters.problems.model import Problem, ProblemImpact, ProblemKind, Severity, SuggestedAction
 
 NOW = 1_000.0
 KEY = "connector-failed:files"

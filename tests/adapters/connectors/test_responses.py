@@ -2,7 +2,7 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._adapters.connectors.responses import parse_connector
+from ktui.adapters.connectors.responses import parse_connector
 
 
 @pytest.mark.parametrize(

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._adapters.connectors.secrets import has_masked_credentials, mask_config, mask_credentials
+from ktui.adapters.connectors.secrets import has_masked_credentials, mask_config, mask_credentials
 
 
 @pytest.mark.parametrize(

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from ktui._adapters.connectors.model import Connector, ConnectorTask
-from ktui._adapters.connectors.state_times import StateTimes
+from ktui.adapters.connectors.model import Connector, ConnectorTask
+from ktui.adapters.connectors.state_times import StateTimes
 
 
 def sink(*states: str, trace: str | None = None) -> Connector:

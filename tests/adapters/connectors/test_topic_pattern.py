@@ -2,7 +2,7 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._adapters.connectors.topic_pattern import TopicPattern, topic_pattern
+from ktui.adapters.connectors.topic_pattern import TopicPattern, topic_pattern
 
 
 @pytest.mark.parametrize(

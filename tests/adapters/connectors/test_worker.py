@@ -9,8 +9,8 @@ from collections.abc import Iterator
 
 import pytest
 
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.common.errors import (
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.errors import (
     AdapterError,
     AuthorizationError,
     ConfigError,
@@ -18,13 +18,13 @@ from ktui._adapters.common.errors import (
     ProtocolError,
     RequestError,
 )
-from ktui._adapters.common.secret import Secret
-from ktui._adapters.common.web_address import parse_web_address
-from ktui._adapters.connectors.causes import summarize_trace
-from ktui._adapters.connectors.clusters import create_workers
-from ktui._adapters.connectors.model import connector_sort_key
-from ktui._adapters.connectors.secrets import mask_secrets
-from ktui._adapters.connectors.worker import ConnectWorker
+from ktui.adapters.common.secret import Secret
+from ktui.adapters.common.web_address import parse_web_address
+from ktui.adapters.connectors.causes import summarize_trace
+from ktui.adapters.connectors.clusters import create_workers
+from ktui.adapters.connectors.model import connector_sort_key
+from ktui.adapters.connectors.secrets import mask_secrets
+from ktui.adapters.connectors.worker import ConnectWorker
 from tests.adapters.connectors.stub_worker import KIND, StubWorker
 from tests.support.clients.independent import wait_until
 from tests.support.patience import PATIENCE_S

@@ -7,10 +7,10 @@ from pathlib import Path
 
 import pytest
 
-from ktui._adapters.changes.kafka_admin import BrokerAdmin
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.dlq import causes as module
-from ktui._adapters.dlq.causes import CauseCounter, CauseReport, detect_dead_letter_writer
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.dlq import causes as module
+from ktui.adapters.dlq.causes import CauseCounter, CauseReport, detect_dead_letter_writer
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.in_memory_dead_letters import DLQ, NOW_MS, InMemoryDeadLetters, with_dead_letters
 from tests.support.clusters.log_cluster import ZSTD, LogCluster

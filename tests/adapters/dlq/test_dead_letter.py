@@ -7,16 +7,16 @@ from collections.abc import Callable
 
 import pytest
 
-from ktui._adapters.dlq.conventions import CONVENTIONS
-from ktui._adapters.dlq.dead_letter import (
+from ktui.adapters.dlq.conventions import CONVENTIONS
+from ktui.adapters.dlq.dead_letter import (
     DeadLetter,
     application_headers,
     normalize_error_message,
     parse_dead_letter,
     times_sent_back,
 )
-from ktui._adapters.dlq.names import has_dead_letter_name, may_be_dead_letter_topic
-from ktui._adapters.records.record import Record, TimestampType
+from ktui.adapters.dlq.names import has_dead_letter_name, may_be_dead_letter_topic
+from ktui.adapters.records.record import Record, TimestampType
 from tests.support.clients.dead_letters import (
     Headers,
     connect_headers,

@@ -6,8 +6,8 @@ from pathlib import Path
 
 import pytest
 
-from ktui._adapters.common.errors import AuthorizationError, ConfigError
-from ktui._adapters.dlq.journal import (
+from ktui.adapters.common.errors import AuthorizationError, ConfigError
+from ktui.adapters.dlq.journal import (
     BatchOutcome,
     Journal,
     JournalBatch,

@@ -7,14 +7,14 @@ from datetime import UTC
 
 import pytest
 
-from ktui._adapters.changes.groups.partition_reads import summarize_record
-from ktui._adapters.common.decoded_text import RecordPart
-from ktui._adapters.common.masking import MaskRule
-from ktui._adapters.dlq.masks import DeadLetterMasks
-from ktui._adapters.records.decoding.decoder import Decoder
-from ktui._adapters.records.resend.loader import create_resend_draft
-from ktui._tui.cli.records import tail_text
-from ktui._tui.exports import record_json
+from ktui.adapters.changes.groups.partition_reads import summarize_record
+from ktui.adapters.common.decoded_text import RecordPart
+from ktui.adapters.common.masking import MaskRule
+from ktui.adapters.dlq.masks import DeadLetterMasks
+from ktui.adapters.records.decoding.decoder import Decoder
+from ktui.adapters.records.resend.loader import create_resend_draft
+from ktui.tui.cli.records import tail_text
+from ktui.tui.exports import record_json
 from tests.support.clients.dead_letters import connect_headers, quarkus_headers, spring_headers
 from tests.support.records import record
 

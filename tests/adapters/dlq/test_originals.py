@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.dlq.dead_letter import parse_dead_letter
-from ktui._adapters.dlq.originals import ORIGINAL_GONE, OriginalFetcher
-from ktui._adapters.dlq.topic_log import TopicLog
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.dlq.dead_letter import parse_dead_letter
+from ktui.adapters.dlq.originals import ORIGINAL_GONE, OriginalFetcher
+from ktui.adapters.dlq.topic_log import TopicLog
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.in_memory_dead_letters import DLQ, with_dead_letters
 

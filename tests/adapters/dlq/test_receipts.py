@@ -6,7 +6,7 @@ from unittest.mock import Mock
 
 import pytest
 
-from ktui._adapters.dlq.receipts import Receipt
+from ktui.adapters.dlq.receipts import Receipt
 
 
 @pytest.mark.parametrize(("partitions", "is_lost"), [(1, True), (2, False)])

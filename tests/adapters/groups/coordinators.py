@@ -9,16 +9,16 @@ from typing import Any, Final
 
 from kio.serial import entity_reader
 
-from ktui._adapters.client.connections.pool import BrokerPool
-from ktui._adapters.client.requests.offsets.wire import EARLIEST
-from ktui._adapters.cluster.model import Broker, BrokerState, ClusterSnapshot
-from ktui._adapters.cluster.partitions import Partition
-from ktui._adapters.cluster.topics import Topic, TopicMap
-from ktui._adapters.common.addresses import Address
-from ktui._compat.retired.cluster import build_table
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.requests.offsets.wire import EARLIEST
+from ktui.adapters.cluster.model import Broker, BrokerState, ClusterSnapshot
+from ktui.adapters.cluster.partitions import Partition
+from ktui.adapters.cluster.topics import Topic, TopicMap
+from ktui.adapters.common.addresses import Address
 from tests.adapters.client.connections.scripted_link import response
 from tests.adapters.client.connections.stub import ReceivedRequest, Stub
 from tests.adapters.records.reading.batch_builders import SampleRecord, batch
+from tests.support.clusters.tables import build_table
 from tests.support.kio_schemas import load_request_schema
 
 FETCH, LIST_OFFSETS, OFFSET_FETCH, DESCRIBE, LIST = 1, 2, 9, 15, 16

@@ -11,17 +11,17 @@ from typing import Any, Final, Protocol
 from kio.index import load_request_schema
 from kio.serial import entity_reader
 
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.connections.link import VersionRange
-from ktui._adapters.client.requests.offsets.wire import EARLIEST
-from ktui._adapters.cluster.model import Broker, BrokerState, ClusterSnapshot
-from ktui._adapters.cluster.partitions import Partition
-from ktui._adapters.cluster.topics import Topic, TopicMap
-from ktui._compat.retired.cluster import build_table
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.link import VersionRange
+from ktui.adapters.client.requests.offsets.wire import EARLIEST
+from ktui.adapters.cluster.model import Broker, BrokerState, ClusterSnapshot
+from ktui.adapters.cluster.partitions import Partition
+from ktui.adapters.cluster.topics import Topic, TopicMap
 from tests.adapters.client.connections.scripted_link import response
 from tests.adapters.client.fake_cluster import KnownBrokers
 from tests.adapters.groups.coordinators import TOPIC
 from tests.adapters.records.reading.batch_builders import SampleRecord, batch
+from tests.support.clusters.tables import build_table
 
 VERSIONS: Final = {
     ApiKey.FETCH: 12,

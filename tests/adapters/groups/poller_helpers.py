@@ -6,8 +6,8 @@ import asyncio
 from collections.abc import AsyncIterator, Callable
 from contextlib import asynccontextmanager
 
-from ktui._adapters.groups.poller import GroupPoller
-from ktui._adapters.groups.snapshot import GroupsSnapshot
+from ktui.adapters.groups.poller import GroupPoller
+from ktui.adapters.groups.snapshot import GroupsSnapshot
 from tests.adapters.client.connections.stub import running
 from tests.adapters.groups.coordinators import (
     Coordinator,

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from ktui._adapters.cluster.model import ClusterSnapshot
-from ktui._adapters.groups.model import (
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.groups.model import (
     GroupDescription,
     GroupDetail,
     GroupListing,
@@ -15,9 +15,9 @@ from ktui._adapters.groups.model import (
     Member,
     Stall,
 )
-from ktui._adapters.groups.problems import GroupProblems
-from ktui._adapters.groups.snapshot import GroupsSnapshot
-from ktui._adapters.problems.model import (
+from ktui.adapters.groups.problems import GroupProblems
+from ktui.adapters.groups.snapshot import GroupsSnapshot
+from ktui.adapters.problems.model import (
     Problem,
 )
 

@@ -7,23 +7,23 @@ from dataclasses import replace
 
 import pytest
 
-from ktui._adapters.alerts.causes import problem_sightings
-from ktui._adapters.common.steps import run_steps_sync
-from ktui._adapters.groups.activity.progress import Interruptions, Progress
-from ktui._adapters.groups.activity.stored import decode_ledger, encode_ledger
-from ktui._adapters.groups.history import commit_patterns
-from ktui._adapters.groups.history.commit_patterns import CommitPattern, GroupCommitPatterns
-from ktui._adapters.groups.history.model import Generation, GroupLog
-from ktui._adapters.groups.lag import LagSeries, Sample
-from ktui._adapters.groups.model import Member
-from ktui._adapters.groups.ranges import OffsetRangeCache
-from ktui._adapters.groups.store import GroupStore
-from ktui._adapters.groups.unread import FirstRecord
-from ktui._adapters.live.state_publisher import ClusterState
-from ktui._adapters.problems.limits import ProblemLimits
-from ktui._adapters.problems.tracker import ProblemsSnapshot
-from ktui._tui.cells.group_attention import attention_rank, has_just_stopped
-from ktui._tui.cells.lag_cells import catch_up_cell, status_cell
+from ktui.adapters.alerts.causes import problem_sightings
+from ktui.adapters.common.steps import run_steps_sync
+from ktui.adapters.groups.activity.progress import Interruptions, Progress
+from ktui.adapters.groups.activity.stored import decode_ledger, encode_ledger
+from ktui.adapters.groups.history import commit_patterns
+from ktui.adapters.groups.history.commit_patterns import CommitPattern, GroupCommitPatterns
+from ktui.adapters.groups.history.model import Generation, GroupLog
+from ktui.adapters.groups.lag import LagSeries, Sample
+from ktui.adapters.groups.model import Member
+from ktui.adapters.groups.ranges import OffsetRangeCache
+from ktui.adapters.groups.store import GroupStore
+from ktui.adapters.groups.unread import FirstRecord
+from ktui.adapters.live.state_publisher import ClusterState
+from ktui.adapters.problems.limits import ProblemLimits
+from ktui.adapters.problems.tracker import ProblemsSnapshot
+from ktui.tui.cells.group_attention import attention_rank, has_just_stopped
+from ktui.tui.cells.lag_cells import catch_up_cell, status_cell
 from tests.adapters.groups.problem_builders import NOW, detail, found, part, view
 from tests.adapters.groups.watched_group import KEY, WatchedGroup, end_at
 

@@ -8,17 +8,17 @@ import time
 
 import pytest
 
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.connections.gate.gate import gate_of
-from ktui._adapters.client.connections.link import VersionRange
-from ktui._adapters.cluster.topics import TopicMap, TopicSettings
-from ktui._adapters.groups import automatic_records, batch_times
-from ktui._adapters.groups.automatic_records import AutomaticRecords
-from ktui._adapters.groups.lag import LagSeries, Sample
-from ktui._adapters.groups.model import PartitionOffset
-from ktui._adapters.groups.ranges import OffsetRangeCache, WriteTimeEstimate
-from ktui._adapters.groups.record_search import POSTPONED
-from ktui._adapters.groups.unread import FirstRecord, read_first_records
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.gate.gate import gate_of
+from ktui.adapters.client.connections.link import VersionRange
+from ktui.adapters.cluster.topics import TopicMap, TopicSettings
+from ktui.adapters.groups import automatic_records, batch_times
+from ktui.adapters.groups.automatic_records import AutomaticRecords
+from ktui.adapters.groups.lag import LagSeries, Sample
+from ktui.adapters.groups.model import PartitionOffset
+from ktui.adapters.groups.ranges import OffsetRangeCache, WriteTimeEstimate
+from ktui.adapters.groups.record_search import POSTPONED
+from ktui.adapters.groups.unread import FirstRecord, read_first_records
 from tests.support.clusters.log_cluster import NOW_MS, LogCluster
 
 

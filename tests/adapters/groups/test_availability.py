@@ -9,21 +9,21 @@ from unittest.mock import AsyncMock, Mock
 
 import pytest
 
-from ktui._adapters.alerts.causes import is_confirmed_recovered
-from ktui._adapters.cluster.model import BrokerState, ClusterSnapshot
-from ktui._adapters.cluster.topics import TopicMap
-from ktui._adapters.common.errors import NoResponseError
-from ktui._adapters.groups import group_lists
-from ktui._adapters.groups import poller as watch_module
-from ktui._adapters.groups.history.lag import GroupHistory
-from ktui._adapters.groups.history.model import GroupLog
-from ktui._adapters.groups.history.offsets_topic import OFFSETS, partition_of
-from ktui._adapters.groups.oneshot import GroupReader
-from ktui._adapters.groups.snapshot import GroupInterest
-from ktui._adapters.live.problem_detector import ProblemDetector
-from ktui._adapters.live.state_publisher import ClusterState
-from ktui._adapters.problems.model import ProblemKind
-from ktui._tui.cli.groups import history, opening, reading
+from ktui.adapters.alerts.causes import is_confirmed_recovered
+from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
+from ktui.adapters.cluster.topics import TopicMap
+from ktui.adapters.common.errors import NoResponseError
+from ktui.adapters.groups import group_lists
+from ktui.adapters.groups import poller as watch_module
+from ktui.adapters.groups.history.lag import GroupHistory
+from ktui.adapters.groups.history.model import GroupLog
+from ktui.adapters.groups.history.offsets_topic import OFFSETS, partition_of
+from ktui.adapters.groups.oneshot import GroupReader
+from ktui.adapters.groups.snapshot import GroupInterest
+from ktui.adapters.live.problem_detector import ProblemDetector
+from ktui.adapters.live.state_publisher import ClusterState
+from ktui.adapters.problems.model import ProblemKind
+from ktui.tui.cli.groups import history, opening, reading
 from tests.adapters.client.connections.scripted_link import response
 from tests.adapters.client.connections.stub import running
 from tests.adapters.groups.coordinators import LIST, NO_TAGS, Coordinator, pool_of, snapshot_of

@@ -7,13 +7,13 @@ from unittest.mock import AsyncMock, Mock
 
 import pytest
 
-from ktui._adapters.changes.groups import coordinators
-from ktui._adapters.client.protocol.error_codes import ErrorCode, error_for_code
-from ktui._adapters.client.types import TopicDescription
-from ktui._adapters.common.errors import NoResponseError, RequestError
-from ktui._adapters.groups.history.offsets_topic import OFFSETS, partition_of
-from ktui._adapters.topic_users.groups import GroupScan
-from ktui._adapters.topic_users.model import Check
+from ktui.adapters.changes.groups import coordinators
+from ktui.adapters.client.protocol.error_codes import ErrorCode, error_for_code
+from ktui.adapters.client.types import TopicDescription
+from ktui.adapters.common.errors import NoResponseError, RequestError
+from ktui.adapters.groups.history.offsets_topic import OFFSETS, partition_of
+from ktui.adapters.topic_users.groups import GroupScan
+from ktui.adapters.topic_users.model import Check
 
 
 def offsets_topic(*leaders: int) -> TopicDescription:

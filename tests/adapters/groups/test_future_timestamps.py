@@ -4,13 +4,13 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._adapters.groups.causes.facts import OffsetMove
-from ktui._adapters.groups.causes.finding import LagCause
-from ktui._adapters.groups.causes.inconclusive import is_inconclusive
-from ktui._adapters.groups.causes.rules import diagnose_lag
-from ktui._adapters.groups.model import LagStatus
-from ktui._adapters.problems.model import ProblemKind
-from ktui._tui.cells.lag_cells import time_lag_cell
+from ktui.adapters.groups.causes.facts import OffsetMove
+from ktui.adapters.groups.causes.finding import LagCause
+from ktui.adapters.groups.causes.inconclusive import is_inconclusive
+from ktui.adapters.groups.causes.rules import diagnose_lag
+from ktui.adapters.groups.model import LagStatus
+from ktui.adapters.problems.model import ProblemKind
+from ktui.tui.cells.lag_cells import time_lag_cell
 from tests.adapters.groups.causes import fact_builders
 from tests.adapters.groups.causes.fact_builders import NOW
 from tests.adapters.groups.watched_group import WatchedGroup, end_at

@@ -7,14 +7,14 @@ import time
 
 import pytest
 
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.cluster.model import ReadFailure
-from ktui._adapters.common.steps import run_steps_sync
-from ktui._adapters.groups.group_lists import MISSING_GROUP_TIMEOUT_S
-from ktui._adapters.groups.model import Committed, GroupListing, GroupType
-from ktui._adapters.groups.reading import GroupReport
-from ktui._adapters.groups.snapshot import GroupInterest
-from ktui._adapters.groups.store import GroupStore
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.cluster.model import ReadFailure
+from ktui.adapters.common.steps import run_steps_sync
+from ktui.adapters.groups.group_lists import MISSING_GROUP_TIMEOUT_S
+from ktui.adapters.groups.model import Committed, GroupListing, GroupType
+from ktui.adapters.groups.reading import GroupReport
+from ktui.adapters.groups.snapshot import GroupInterest
+from ktui.adapters.groups.store import GroupStore
 from tests.adapters.client.connections.scripted_link import response
 from tests.adapters.groups.coordinators import LAG, LIST, NO_TAGS, OFFSET_FETCH, Coordinator
 from tests.adapters.groups.poller_helpers import watching

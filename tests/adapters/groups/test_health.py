@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._adapters.groups.model import LagStatus
-from ktui._adapters.problems.model import ProblemKind, Severity
+from ktui.adapters.groups.model import LagStatus
+from ktui.adapters.problems.model import ProblemKind, Severity
 from tests.adapters.groups.watched_group import PER_S, WatchedGroup, end_at
 
 PHASES = [0.0, 5.0, 10.0, 15.0, 19.0]

@@ -2,9 +2,9 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._adapters.groups.lag import Sample, Samples, count_lost_records, evaluate_status, trend
-from ktui._adapters.groups.model import Committed, LagStatus
-from ktui._compat.retired.groups import evaluate_samples
+from ktui.adapters.groups.lag import Sample, Samples, count_lost_records, evaluate_status, trend
+from ktui.adapters.groups.model import Committed, LagStatus
+from tests.support.leftovers.groups import evaluate_samples
 
 
 def sample(at: float, committed: int, end: int) -> Sample:

@@ -1,7 +1,7 @@
 from __future__ import annotations
 
-from ktui._adapters.groups.log_offsets import offsets_in_partitions
-from ktui._adapters.groups.model import PartitionOffset
+from ktui.adapters.groups.log_offsets import offsets_in_partitions
+from ktui.adapters.groups.model import PartitionOffset
 
 PARTITIONS = 1_000
 

@@ -6,18 +6,18 @@ from collections.abc import Sequence
 
 import pytest
 
-from ktui._adapters.cluster.model import ClusterSnapshot
-from ktui._adapters.common.steps import run_steps_sync
-from ktui._adapters.groups import lag, store
-from ktui._adapters.groups.causes.facts import OffsetMove
-from ktui._adapters.groups.causes.finding import LagCause
-from ktui._adapters.groups.causes.rules import diagnose_lag
-from ktui._adapters.groups.history.commit_patterns import CommitPattern, GroupCommitPatterns
-from ktui._adapters.groups.model import Committed, GroupDescription, Member
-from ktui._adapters.groups.problems import GroupProblems
-from ktui._adapters.groups.reading import GroupReport
-from ktui._adapters.groups.unread import FirstRecord
-from ktui._tui.views.causes.explanations import no_cause_message
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.common.steps import run_steps_sync
+from ktui.adapters.groups import lag, store
+from ktui.adapters.groups.causes.facts import OffsetMove
+from ktui.adapters.groups.causes.finding import LagCause
+from ktui.adapters.groups.causes.rules import diagnose_lag
+from ktui.adapters.groups.history.commit_patterns import CommitPattern, GroupCommitPatterns
+from ktui.adapters.groups.model import Committed, GroupDescription, Member
+from ktui.adapters.groups.problems import GroupProblems
+from ktui.adapters.groups.reading import GroupReport
+from ktui.adapters.groups.unread import FirstRecord
+from ktui.tui.views.causes.explanations import no_cause_message
 from tests.adapters.groups.causes import fact_builders
 from tests.adapters.groups.watched_group import Clock
 

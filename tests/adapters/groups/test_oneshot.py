@@ -8,14 +8,14 @@ from contextlib import nullcontext
 
 import pytest
 
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.common.errors import NoResponseError, RequestError
-from ktui._adapters.groups.history import commit_patterns
-from ktui._adapters.groups.history.commit_patterns import GroupCommitPatterns
-from ktui._adapters.groups.jobs import JobKind
-from ktui._adapters.groups.model import GroupListing, GroupType
-from ktui._adapters.groups.oneshot import GroupReader
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.common.errors import NoResponseError, RequestError
+from ktui.adapters.groups.history import commit_patterns
+from ktui.adapters.groups.history.commit_patterns import GroupCommitPatterns
+from ktui.adapters.groups.jobs import JobKind
+from ktui.adapters.groups.model import GroupListing, GroupType
+from ktui.adapters.groups.oneshot import GroupReader
 from tests.adapters.client.connections.scripted_link import response
 from tests.adapters.client.connections.stub import running
 from tests.adapters.client.fake_cluster import FakeCluster

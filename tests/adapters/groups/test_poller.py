@@ -7,19 +7,19 @@ from dataclasses import replace
 
 import pytest
 
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.client.reader import Fetcher
-from ktui._adapters.cluster.model import NO_BROKER, ReadFailure
-from ktui._adapters.common.errors import NoResponseError
-from ktui._adapters.groups import group_lists, lag, oneshot, schedule
-from ktui._adapters.groups import poller as watch_module
-from ktui._adapters.groups.first_read import unread_groups
-from ktui._adapters.groups.jobs import CoordinatorJob, JobKind
-from ktui._adapters.groups.model import GroupListing, GroupType
-from ktui._adapters.groups.oneshot import GroupReader
-from ktui._adapters.groups.reading import read_groups
-from ktui._adapters.groups.snapshot import NO_INTEREST, GroupInterest, GroupsSnapshot
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.reader import Fetcher
+from ktui.adapters.cluster.model import NO_BROKER, ReadFailure
+from ktui.adapters.common.errors import NoResponseError
+from ktui.adapters.groups import group_lists, lag, oneshot, schedule
+from ktui.adapters.groups import poller as watch_module
+from ktui.adapters.groups.first_read import unread_groups
+from ktui.adapters.groups.jobs import CoordinatorJob, JobKind
+from ktui.adapters.groups.model import GroupListing, GroupType
+from ktui.adapters.groups.oneshot import GroupReader
+from ktui.adapters.groups.reading import read_groups
+from ktui.adapters.groups.snapshot import NO_INTEREST, GroupInterest, GroupsSnapshot
 from tests.adapters.changes.responding_link import RespondingLink
 from tests.adapters.client.connections.scripted_link import response
 from tests.adapters.client.connections.stub import running

@@ -7,18 +7,18 @@ from dataclasses import replace
 
 import pytest
 
-from ktui._adapters.cluster.model import Broker, BrokerState, ClusterSnapshot
-from ktui._adapters.cluster.topics import TopicMap
-from ktui._adapters.groups.model import (
+from ktui.adapters.cluster.model import Broker, BrokerState, ClusterSnapshot
+from ktui.adapters.cluster.topics import TopicMap
+from ktui.adapters.groups.model import (
     GroupPartition,
     LagStatus,
     Member,
     Stall,
 )
-from ktui._adapters.groups.problems import GroupProblems
-from ktui._adapters.groups.snapshot import EMPTY_GROUPS, GroupsSnapshot
-from ktui._adapters.live.problem_detector import ProblemDetector
-from ktui._adapters.problems.model import (
+from ktui.adapters.groups.problems import GroupProblems
+from ktui.adapters.groups.snapshot import EMPTY_GROUPS, GroupsSnapshot
+from ktui.adapters.live.problem_detector import ProblemDetector
+from ktui.adapters.problems.model import (
     ProblemImpact,
     ProblemKind,
     ProblemSubject,

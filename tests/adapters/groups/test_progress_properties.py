@@ -10,7 +10,7 @@ from random import Random
 
 import pytest
 
-from ktui._adapters.problems.model import ProblemKind, Severity
+from ktui.adapters.problems.model import ProblemKind, Severity
 from tests.adapters.groups.watched_group import Members, WatchedGroup, end_at
 
 SEEDS = [1_000 * int(os.environ.get("KTUI_TEST_SEED", "1")) + number for number in range(20)]

@@ -9,11 +9,11 @@ from typing import Any
 
 import pytest
 
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.groups.history.offsets_topic import OFFSETS
-from ktui._adapters.groups.model import GroupDetail, GroupListing, GroupType
-from ktui._adapters.groups.reading import read_groups
-from ktui._adapters.groups.store import GroupStore
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.groups.history.offsets_topic import OFFSETS
+from ktui.adapters.groups.model import GroupDetail, GroupListing, GroupType
+from ktui.adapters.groups.reading import read_groups
+from ktui.adapters.groups.store import GroupStore
 from tests.adapters.changes.responding_link import RespondingLink
 
 HIDDEN = 29

@@ -4,11 +4,11 @@ from random import Random
 
 import pytest
 
-from ktui._adapters.groups import lag
-from ktui._adapters.groups.lag import WINDOW_S, LagSeries, Sample
-from ktui._adapters.groups.model import NO_THROUGHPUT, Committed, GroupPartition, GroupThroughput, LagStatus
-from ktui._adapters.groups.ranges import END_HISTORY_S, EndTimes, OffsetRangeCache, WriteTimeEstimate
-from ktui._adapters.groups.record_search import POSTPONED, FirstRecord
+from ktui.adapters.groups import lag
+from ktui.adapters.groups.lag import WINDOW_S, LagSeries, Sample
+from ktui.adapters.groups.model import NO_THROUGHPUT, Committed, GroupPartition, GroupThroughput, LagStatus
+from ktui.adapters.groups.ranges import END_HISTORY_S, EndTimes, OffsetRangeCache, WriteTimeEstimate
+from ktui.adapters.groups.record_search import POSTPONED, FirstRecord
 
 
 def shown(*samples: tuple[float, int, int]) -> GroupPartition:

@@ -6,10 +6,10 @@ import json
 
 import pytest
 
-from ktui._adapters.common.steps import run_steps_sync
-from ktui._adapters.groups.activity.skips import is_purged
-from ktui._adapters.groups.activity.stored import decode_ledger, encode_ledger
-from ktui._adapters.problems.model import ProblemKind
+from ktui.adapters.common.steps import run_steps_sync
+from ktui.adapters.groups.activity.skips import is_purged
+from ktui.adapters.groups.activity.stored import decode_ledger, encode_ledger
+from ktui.adapters.problems.model import ProblemKind
 from tests.adapters.groups.watched_group import WatchedGroup, end_at
 
 

@@ -8,28 +8,28 @@ from dataclasses import replace
 
 import pytest
 
-from ktui._adapters.alerts.lasting_lag import is_still_lagging
-from ktui._adapters.cluster.model import ClusterSnapshot
-from ktui._adapters.common.steps import run_steps_sync
-from ktui._adapters.groups.history.commit_patterns import (
+from ktui.adapters.alerts.lasting_lag import is_still_lagging
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.common.steps import run_steps_sync
+from ktui.adapters.groups.history.commit_patterns import (
     MAX_STOPPED_GROUPS,
     CommitPattern,
     CommitPatternQueue,
     GroupCommitPatterns,
     last_active,
 )
-from ktui._adapters.groups.history.commits import Commits
-from ktui._adapters.groups.history.model import GroupLog
-from ktui._adapters.groups.model import Committed, GroupDescription, GroupDetail, LagStatus, LastActive
-from ktui._adapters.groups.reading import GroupReport
-from ktui._adapters.groups.store import GroupStore
-from ktui._adapters.live.problem_detector import ProblemDetector
-from ktui._adapters.problems.limits import ProblemLimits
-from ktui._adapters.problems.model import ProblemKind, Severity
-from ktui._compat.retired.membership import membership_times
-from ktui._tui.problems.descriptions import problem_title
+from ktui.adapters.groups.history.commits import Commits
+from ktui.adapters.groups.history.model import GroupLog
+from ktui.adapters.groups.model import Committed, GroupDescription, GroupDetail, LagStatus, LastActive
+from ktui.adapters.groups.reading import GroupReport
+from ktui.adapters.groups.store import GroupStore
+from ktui.adapters.live.problem_detector import ProblemDetector
+from ktui.adapters.problems.limits import ProblemLimits
+from ktui.adapters.problems.model import ProblemKind, Severity
+from ktui.tui.problems.descriptions import problem_title
 from tests.adapters.groups.problem_builders import NOW, detail, found, part, view
 from tests.adapters.groups.watched_group import WatchedGroup, end_at
+from tests.support.leftovers.membership import membership_times
 
 HOUR_S, DAY_S = 3_600.0, 86_400.0
 

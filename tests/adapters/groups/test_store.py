@@ -6,11 +6,11 @@ from collections.abc import Collection, Mapping
 
 import pytest
 
-from ktui._adapters.client.types import TopicPartition
-from ktui._adapters.common.steps import Steps
-from ktui._adapters.groups import store as book_module
-from ktui._adapters.groups.consumer_search import TopicConsumerSearch
-from ktui._adapters.groups.model import (
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.common.steps import Steps
+from ktui.adapters.groups import store as book_module
+from ktui.adapters.groups.consumer_search import TopicConsumerSearch
+from ktui.adapters.groups.model import (
     Committed,
     GroupDescription,
     GroupListing,
@@ -19,10 +19,10 @@ from ktui._adapters.groups.model import (
     Member,
     PartitionOffset,
 )
-from ktui._adapters.groups.reading import GroupReport
-from ktui._adapters.groups.requests.group_offsets import CommittedOffsets
-from ktui._adapters.groups.store import GroupStore
-from ktui._adapters.groups.unread import FirstRecord
+from ktui.adapters.groups.reading import GroupReport
+from ktui.adapters.groups.requests.group_offsets import CommittedOffsets
+from ktui.adapters.groups.store import GroupStore
+from ktui.adapters.groups.unread import FirstRecord
 
 Ends = Mapping[TopicPartition, tuple[int, float]]
 

@@ -2,8 +2,8 @@
 
 import pytest
 
-from ktui._adapters.common.steps import run_steps_sync
-from ktui._adapters.groups.activity.stored import decode_ledger, encode_ledger
+from ktui.adapters.common.steps import run_steps_sync
+from ktui.adapters.groups.activity.stored import decode_ledger, encode_ledger
 
 KEY = "orders", 0
 SAVED = {"billing": {"at": 1_000, "topics": ["orders"], "commit_interval": [*KEY, 5.0, 1_000]}}

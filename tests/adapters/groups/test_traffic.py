@@ -6,8 +6,8 @@ import asyncio
 
 import pytest
 
-from ktui._adapters.groups.poller import GroupPoller
-from ktui._adapters.groups.schedule import MAX_CYCLE_S
+from ktui.adapters.groups.poller import GroupPoller
+from ktui.adapters.groups.schedule import MAX_CYCLE_S
 from tests.support.clusters.watched_groups import FakeGroupCluster
 from tests.support.virtual_time import run_virtual, seconds_until
 

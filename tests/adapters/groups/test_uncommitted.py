@@ -7,11 +7,11 @@ import time
 
 import pytest
 
-from ktui._adapters.common.steps import run_steps_sync
-from ktui._adapters.groups import lag
-from ktui._adapters.groups import store as store_module
-from ktui._adapters.groups.health import may_be_stuck
-from ktui._adapters.groups.model import (
+from ktui.adapters.common.steps import run_steps_sync
+from ktui.adapters.groups import lag
+from ktui.adapters.groups import store as store_module
+from ktui.adapters.groups.health import may_be_stuck
+from ktui.adapters.groups.model import (
     Committed,
     GroupDescription,
     GroupListing,
@@ -19,12 +19,12 @@ from ktui._adapters.groups.model import (
     LagStatus,
     Member,
 )
-from ktui._adapters.groups.reading import GroupReport
-from ktui._adapters.groups.store import GroupStore
-from ktui._adapters.groups.uncommitted import find_uncommitted
-from ktui._adapters.live.problem_detector import ProblemDetector
-from ktui._adapters.recordings.derived.group_codec import decode_group, encode_group
-from ktui._tui.cells.lag_cells import lag_cell
+from ktui.adapters.groups.reading import GroupReport
+from ktui.adapters.groups.store import GroupStore
+from ktui.adapters.groups.uncommitted import find_uncommitted
+from ktui.adapters.live.problem_detector import ProblemDetector
+from ktui.adapters.recordings.derived.group_codec import decode_group, encode_group
+from ktui.tui.cells.lag_cells import lag_cell
 from tests.adapters.groups.watched_group import Clock
 from tests.tui.builders import kraft, partition, topic
 

@@ -5,19 +5,19 @@ from typing import Any
 
 import pytest
 
-from ktui._adapters.client.client import KafkaClient
-from ktui._adapters.client.connections.link import VersionRange
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.client.requests.fetch_wire import API_KEY
-from ktui._adapters.client.retries import NO_RETRY
-from ktui._adapters.cluster.partitions import Partition
-from ktui._adapters.cluster.topics import Topic, TopicMap
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.groups.model import PartitionOffset
-from ktui._adapters.groups.unread import read_first_records
-from ktui._compat.retired.cluster import build_table
+from ktui.adapters.client.client import KafkaClient
+from ktui.adapters.client.connections.link import VersionRange
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.requests.fetch_wire import API_KEY
+from ktui.adapters.client.retries import NO_RETRY
+from ktui.adapters.cluster.partitions import Partition
+from ktui.adapters.cluster.topics import Topic, TopicMap
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.groups.model import PartitionOffset
+from ktui.adapters.groups.unread import read_first_records
 from tests.adapters.client.connections.scripted_link import Sent, response
 from tests.adapters.records.reading.batch_builders import SampleRecord, batch, legacy
+from tests.support.clusters.tables import build_table
 
 TRANSACTIONAL = 0x10
 CONTROL = 0x30

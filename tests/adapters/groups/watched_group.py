@@ -10,19 +10,19 @@ from typing import Final
 
 import pytest
 
-from ktui._adapters.cluster.model import ClusterSnapshot
-from ktui._adapters.common.steps import run_steps_sync
-from ktui._adapters.groups import lag as lag_module
-from ktui._adapters.groups import store as book_module
-from ktui._adapters.groups.health import may_be_stuck, needs_record_timestamps
-from ktui._adapters.groups.history.commit_patterns import (
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.common.steps import run_steps_sync
+from ktui.adapters.groups import lag as lag_module
+from ktui.adapters.groups import store as book_module
+from ktui.adapters.groups.health import may_be_stuck, needs_record_timestamps
+from ktui.adapters.groups.history.commit_patterns import (
     CommitPatternQueue,
     GroupCommitPatterns,
     commit_patterns_by_partition,
 )
-from ktui._adapters.groups.history.commits import Commits
-from ktui._adapters.groups.history.model import GroupLog
-from ktui._adapters.groups.model import (
+from ktui.adapters.groups.history.commits import Commits
+from ktui.adapters.groups.history.model import GroupLog
+from ktui.adapters.groups.model import (
     Committed,
     GroupDescription,
     GroupDetail,
@@ -30,12 +30,12 @@ from ktui._adapters.groups.model import (
     GroupType,
     Member,
 )
-from ktui._adapters.groups.problems import GroupProblems
-from ktui._adapters.groups.reading import GroupReport
-from ktui._adapters.groups.schedule import MIN_CYCLE_S, PRIORITY_CYCLE_S
-from ktui._adapters.groups.store import GroupStore
-from ktui._adapters.groups.unread import FirstRecord
-from ktui._adapters.problems.model import Problem
+from ktui.adapters.groups.problems import GroupProblems
+from ktui.adapters.groups.reading import GroupReport
+from ktui.adapters.groups.schedule import MIN_CYCLE_S, PRIORITY_CYCLE_S
+from ktui.adapters.groups.store import GroupStore
+from ktui.adapters.groups.unread import FirstRecord
+from ktui.adapters.problems.model import Problem
 
 PER_S: Final = 10
 """The records produced per second."""

@@ -5,14 +5,14 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import Any, Final
 
-from ktui._adapters.cluster.partitions import Partition
-from ktui._adapters.cluster.topics import Topic, TopicMap
-from ktui._adapters.latency.diagnosis import diagnose
-from ktui._adapters.latency.model import Activity, BrokerLatency, ResponseTimes
-from ktui._adapters.latency.probe import Probe
-from ktui._adapters.latency.responses import ResponseLog
-from ktui._adapters.rates.request_counters import Phase
-from ktui._compat.retired.cluster import build_table
+from ktui.adapters.cluster.partitions import Partition
+from ktui.adapters.cluster.topics import Topic, TopicMap
+from ktui.adapters.latency.diagnosis import diagnose
+from ktui.adapters.latency.model import Activity, BrokerLatency, ResponseTimes
+from ktui.adapters.latency.probe import Probe
+from ktui.adapters.latency.responses import ResponseLog
+from ktui.adapters.rates.request_counters import Phase
+from tests.support.clusters.tables import build_table
 
 FAST: Final = (2.0,) * 20
 FAR: Final = (152.0,) * 20

@@ -6,10 +6,10 @@ from pathlib import Path
 
 import pytest
 
-from ktui._adapters.latency.activity import ActivityLog, activity_between
-from ktui._adapters.rates.exact import BrokerCounters
-from ktui._adapters.rates.metrics_text import parse_jolokia, parse_prometheus
-from ktui._adapters.rates.request_counters import Phase
+from ktui.adapters.latency.activity import ActivityLog, activity_between
+from ktui.adapters.rates.exact import BrokerCounters
+from ktui.adapters.rates.metrics_text import parse_jolokia, parse_prometheus
+from ktui.adapters.rates.request_counters import Phase
 
 
 def recorded(name: str) -> BrokerCounters:

@@ -6,9 +6,9 @@ from typing import Any
 
 import pytest
 
-from ktui._adapters.latency.model import Activity, Cause, LatencySnapshot, SlowBroker
-from ktui._adapters.latency.problems import SlowBrokerTracker
-from ktui._tui.text.latency import explain_cause, not_checked, verdict_text
+from ktui.adapters.latency.model import Activity, Cause, LatencySnapshot, SlowBroker
+from ktui.adapters.latency.problems import SlowBrokerTracker
+from ktui.tui.text.latency import explain_cause, not_checked, verdict_text
 from tests.adapters.latency.measurements import FAR, FAST, STALLING, activity, diagnosed, responses
 
 WAITING = activity(remote=300)

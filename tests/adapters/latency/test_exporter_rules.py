@@ -6,11 +6,11 @@ from collections.abc import Callable
 
 import pytest
 
-from ktui._adapters.latency.activity import ActivityLog
-from ktui._adapters.latency.model import Activity, BrokerLatency
-from ktui._adapters.rates.metrics_text import parse_prometheus
-from ktui._adapters.rates.request_counters import Phase
-from ktui._tui.text.latency import not_checked
+from ktui.adapters.latency.activity import ActivityLog
+from ktui.adapters.latency.model import Activity, BrokerLatency
+from ktui.adapters.rates.metrics_text import parse_prometheus
+from ktui.adapters.rates.request_counters import Phase
+from ktui.tui.text.latency import not_checked
 
 POOL = "kafka_server_kafkarequesthandlerpool_"
 IDLE = f"{POOL}requesthandleravgidlepercent"

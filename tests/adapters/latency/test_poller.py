@@ -8,13 +8,13 @@ from typing import Any
 
 import pytest
 
-from ktui._adapters.cluster.model import Broker, BrokerState, ClusterSnapshot
-from ktui._adapters.latency import poller
-from ktui._adapters.latency.model import LatencySnapshot
-from ktui._adapters.latency.probe import Probe
-from ktui._adapters.rates import sleep
-from ktui._adapters.rates.exact import BrokerCounters
-from ktui._adapters.rates.request_counters import RequestCounters
+from ktui.adapters.cluster.model import Broker, BrokerState, ClusterSnapshot
+from ktui.adapters.latency import poller
+from ktui.adapters.latency.model import LatencySnapshot
+from ktui.adapters.latency.probe import Probe
+from ktui.adapters.rates import sleep
+from ktui.adapters.rates.exact import BrokerCounters
+from ktui.adapters.rates.request_counters import RequestCounters
 from tests.adapters.latency.measurements import FAR, FAST, STALLING
 
 BROKERS = tuple(Broker(each, "127.0.0.1", each, None, BrokerState.UP) for each in (1, 2))

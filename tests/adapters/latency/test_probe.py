@@ -6,9 +6,9 @@ import asyncio
 import time
 from types import SimpleNamespace
 
-from ktui._adapters.client.connections.link import VersionRange
-from ktui._adapters.latency.probe import Probe, probe
-from ktui._adapters.latency.responses import ResponseLog
+from ktui.adapters.client.connections.link import VersionRange
+from ktui.adapters.latency.probe import Probe, probe
+from ktui.adapters.latency.responses import ResponseLog
 
 
 async def probe_stub(throttle_ms: int = 0) -> Probe:

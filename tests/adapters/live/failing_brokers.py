@@ -11,11 +11,11 @@ from typing import Any
 
 import pytest
 
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.live.connect import make_cluster
-from ktui._adapters.live.state_publisher import ClusterState, StateListener
-from ktui._adapters.polling import liveness
-from ktui._tui.problems.verdict import health_verdict
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.live.connect import make_cluster
+from ktui.adapters.live.state_publisher import ClusterState, StateListener
+from ktui.adapters.polling import liveness
+from ktui.tui.problems.verdict import health_verdict
 from tests.support.network import simulated_cluster
 from tests.support.network.simulated_cluster import SimulatedCluster, Values
 from tests.support.outages.incident import is_shown_up

@@ -10,14 +10,14 @@ from typing import Any
 
 import pytest
 
-from ktui._adapters.client.connections import resolve
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.cluster.problems.node_states import broker_health
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.live.state_publisher import ClusterState
-from ktui._adapters.tunnels.tunnel import TunnelError
-from ktui._tui.cli.cluster.doctor import _check_brokers
-from ktui._tui.cli.cluster.status import _run_status
+from ktui.adapters.client.connections import resolve
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.cluster.problems.node_states import broker_health
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.live.state_publisher import ClusterState
+from ktui.adapters.tunnels.tunnel import TunnelError
+from ktui.tui.cli.cluster.doctor import _check_brokers
+from ktui.tui.cli.cluster.status import _run_status
 from tests.adapters.live.failing_brokers import Cluster
 
 CONTROLLER_PORT = 9

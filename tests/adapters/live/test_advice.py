@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._adapters.client.protocol.error_codes import ErrorCode, error_for_code
-from ktui._adapters.common.errors import (
+from ktui.adapters.client.protocol.error_codes import ErrorCode, error_for_code
+from ktui.adapters.common.errors import (
     AllAddressesFailedError,
     ConnectError,
     ConnectionLostError,
@@ -14,7 +14,7 @@ from ktui._adapters.common.errors import (
     ProtocolError,
     ZooKeeperConnectError,
 )
-from ktui._adapters.live.advice import connection_advice, with_advice
+from ktui.adapters.live.advice import connection_advice, with_advice
 
 
 @pytest.mark.parametrize("step", list(ConnectStep))

@@ -11,24 +11,24 @@ from typing import Any
 
 import pytest
 
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.connections.lane import Lane
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.client.requests.api_versions import ping
-from ktui._adapters.cluster.stale_sizes import brokers_with_stale_sizes
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.decoded_text import TextForm
-from ktui._adapters.common.errors import AdapterError, ConnectError, ConnectionLostError
-from ktui._adapters.live.advice import with_advice
-from ktui._adapters.records.tail_spec import TailSpec
-from ktui._adapters.records.tail_start import LastRecords
-from ktui._tui.cli.cluster.doctor import _check_brokers
-from ktui._tui.cli.cluster.status import _run_status
-from ktui._tui.cli.records.tail_runner import tail_topic
-from ktui._tui.cli.topics.reading import TopicListOptions, list_topics
-from ktui._tui.problems.lines import impact_lines, next_step_line
-from ktui._tui.problems.outage import summarize_outage
-from ktui._tui.text.times import TimeFormatter
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.requests.api_versions import ping
+from ktui.adapters.cluster.stale_sizes import brokers_with_stale_sizes
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.decoded_text import TextForm
+from ktui.adapters.common.errors import AdapterError, ConnectError, ConnectionLostError
+from ktui.adapters.live.advice import with_advice
+from ktui.adapters.records.tail_spec import TailSpec
+from ktui.adapters.records.tail_start import LastRecords
+from ktui.tui.cli.cluster.doctor import _check_brokers
+from ktui.tui.cli.cluster.status import _run_status
+from ktui.tui.cli.records.tail_runner import tail_topic
+from ktui.tui.cli.topics.reading import TopicListOptions, list_topics
+from ktui.tui.problems.lines import impact_lines, next_step_line
+from ktui.tui.problems.outage import summarize_outage
+from ktui.tui.text.times import TimeFormatter
 from tests.adapters.live.proxied_cluster import CONTROLLER_PORT, Proxied, idle
 from tests.support.network import simulated_cluster
 from tests.support.network.simulated_cluster import HOST, Values

@@ -8,10 +8,10 @@ from typing import Any
 
 import pytest
 
-from ktui._adapters.common.errors import ConnectError, ConnectStep, FailureKind
-from ktui._adapters.polling import liveness
-from ktui._tui.problems.outage import summarize_outage
-from ktui._tui.text.times import TimeFormatter
+from ktui.adapters.common.errors import ConnectError, ConnectStep, FailureKind
+from ktui.adapters.polling import liveness
+from ktui.tui.problems.outage import summarize_outage
+from ktui.tui.text.times import TimeFormatter
 from tests.adapters.live.proxied_cluster import Proxied, idle
 
 

@@ -9,14 +9,14 @@ from pathlib import Path
 
 import pytest
 
-from ktui._adapters.changes.audit import AuditLog
-from ktui._adapters.changes.operations.unregister_broker import UnregisterBroker
-from ktui._adapters.cluster.events import BrokersChanged, ClusterEvent, TopicsReplaced
-from ktui._adapters.cluster.model import ClusterSnapshot, Mode
-from ktui._adapters.common.errors import WrongClusterError
-from ktui._adapters.live import state_publisher
-from ktui._adapters.live.connect import make_cluster
-from ktui._adapters.live.oneshot import open_cluster
+from ktui.adapters.changes.audit import AuditLog
+from ktui.adapters.changes.operations.unregister_broker import UnregisterBroker
+from ktui.adapters.cluster.events import BrokersChanged, ClusterEvent, TopicsReplaced
+from ktui.adapters.cluster.model import ClusterSnapshot, Mode
+from ktui.adapters.common.errors import WrongClusterError
+from ktui.adapters.live import state_publisher
+from ktui.adapters.live.connect import make_cluster
+from ktui.adapters.live.oneshot import open_cluster
 from tests.adapters.changes.examples import EXAMPLES
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.cluster.clusters import broker, stamp

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._adapters.cluster.events import ControllerChanged, SourceName, Stamp
-from ktui._adapters.common.errors import FailureKind
-from ktui._adapters.live.snapshot_reducer import SnapshotReducer
-from ktui._adapters.recordings.event_codec import decode_event, encode_event
+from ktui.adapters.cluster.events import ControllerChanged, SourceName, Stamp
+from ktui.adapters.common.errors import FailureKind
+from ktui.adapters.live.snapshot_reducer import SnapshotReducer
+from ktui.adapters.recordings.event_codec import decode_event, encode_event
 
 
 @pytest.mark.parametrize(

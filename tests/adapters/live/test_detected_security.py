@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._adapters.authentication.security import TlsSettings
-from ktui._adapters.common.errors import ConnectError
-from ktui._adapters.live.detected_security import detect_security, has_chroot
+from ktui.adapters.authentication.security import TlsSettings
+from ktui.adapters.common.errors import ConnectError
+from ktui.adapters.live.detected_security import detect_security, has_chroot
 from tests.adapters.client.connections.stub import Stub, running
 
 

@@ -6,11 +6,11 @@ from unittest.mock import AsyncMock, Mock
 
 import pytest
 
-from ktui._adapters.cluster.model import Mode
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.live.ensemble_poller import EnsemblePoller
-from ktui._adapters.zookeeper.connection.server_status import ServerStatus
-from ktui._adapters.zookeeper.ensemble_health import count_voters
+from ktui.adapters.cluster.model import Mode
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.live.ensemble_poller import EnsemblePoller
+from ktui.adapters.zookeeper.connection.server_status import ServerStatus
+from ktui.adapters.zookeeper.ensemble_health import count_voters
 from tests.adapters.polling.poll_states import state
 
 STATES = {"L": (True, "leader"), "F": (True, "follower"), "O": (True, "observer"), "S": (True, "standalone"),

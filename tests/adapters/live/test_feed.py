@@ -7,13 +7,13 @@ from queue import Queue
 
 import pytest
 
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.common.addresses import parse_addresses
-from ktui._adapters.common.errors import NoResponseError
-from ktui._adapters.groups.snapshot import GroupInterest
-from ktui._adapters.live.connect import LiveCluster
-from ktui._adapters.live.feed import Feed
-from ktui._adapters.live.state_publisher import ClusterState
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.addresses import parse_addresses
+from ktui.adapters.common.errors import NoResponseError
+from ktui.adapters.groups.snapshot import GroupInterest
+from ktui.adapters.live.connect import LiveCluster
+from ktui.adapters.live.feed import Feed
+from ktui.adapters.live.state_publisher import ClusterState
 from tests.support.clients.independent import wait_until
 from tests.support.network.non_kafka_servers import closed_port
 

@@ -11,16 +11,16 @@ from typing import Any, Final
 
 import pytest
 
-from ktui._adapters.client.connections.blocking.policy import Role
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.connections.gate import refusals
-from ktui._adapters.client.connections.gate.budget import BURST_WINDOW_S, TrafficBudget
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.cluster.model import BrokerState, Mode
-from ktui._adapters.groups.snapshot import GroupInterest
-from ktui._adapters.live.connect import make_cluster
-from ktui._adapters.live.state_publisher import ClusterState, StatePublisher
-from ktui._adapters.polling.rest import REST_AFTER_S
+from ktui.adapters.client.connections.blocking.policy import Role
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.gate import refusals
+from ktui.adapters.client.connections.gate.budget import BURST_WINDOW_S, TrafficBudget
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.cluster.model import BrokerState, Mode
+from ktui.adapters.groups.snapshot import GroupInterest
+from ktui.adapters.live.connect import make_cluster
+from ktui.adapters.live.state_publisher import ClusterState, StatePublisher
+from ktui.adapters.polling.rest import REST_AFTER_S
 from tests.support.network import simulated_cluster
 from tests.support.network.simulated_cluster import BROKERS, GROUP, SimulatedCluster, Values
 from tests.support.virtual_time import seconds_until

@@ -8,14 +8,14 @@ from unittest.mock import AsyncMock, Mock
 
 import pytest
 
-from ktui._adapters.cluster.events import BrokersChanged, ClusterIdentified, ControllerChanged, SourceState
-from ktui._adapters.cluster.model import LEFT_ZOOKEEPER, NO_ZOOKEEPER, Controller, Mode
-from ktui._adapters.live.config_source_poller import ConfigSourcePoller
-from ktui._adapters.live.problem_detector import ProblemDetector
-from ktui._adapters.live.snapshot_reducer import SnapshotReducer
-from ktui._adapters.polling import controller
-from ktui._adapters.zookeeper.decode import ControllerNode
-from ktui._adapters.zookeeper.reporter import zookeeper_stamp
+from ktui.adapters.cluster.events import BrokersChanged, ClusterIdentified, ControllerChanged, SourceState
+from ktui.adapters.cluster.model import LEFT_ZOOKEEPER, NO_ZOOKEEPER, Controller, Mode
+from ktui.adapters.live.config_source_poller import ConfigSourcePoller
+from ktui.adapters.live.problem_detector import ProblemDetector
+from ktui.adapters.live.snapshot_reducer import SnapshotReducer
+from ktui.adapters.polling import controller
+from ktui.adapters.zookeeper.decode import ControllerNode
+from ktui.adapters.zookeeper.reporter import zookeeper_stamp
 from tests.adapters.polling.poll_states import state
 from tests.support.broker_faults import cluster
 

@@ -9,10 +9,10 @@ from unittest.mock import AsyncMock
 
 import pytest
 
-from ktui._adapters.authentication.security import PLAINTEXT
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.client.connections.pool import BrokerPool
-from ktui._adapters.cluster.events import (
+from ktui.adapters.authentication.security import PLAINTEXT
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.cluster.events import (
     BrokersChanged,
     ClusterIdentified,
     ControllerChanged,
@@ -20,15 +20,15 @@ from ktui._adapters.cluster.events import (
     Stamp,
     TopicsReplaced,
 )
-from ktui._adapters.cluster.model import Broker, BrokerState, ClusterSnapshot, Controller, Mode, ReadFailure
-from ktui._adapters.cluster.source import EventSink
-from ktui._adapters.common.errors import NoResponseError
-from ktui._adapters.live.connect import LiveCluster
-from ktui._adapters.live.oneshot import OpenCluster, require_topics
-from ktui._adapters.live.poll_source import PollSource
-from ktui._adapters.live.state_publisher import StatePublisher
-from ktui._adapters.polling.poller import Poller
-from ktui._adapters.polling.scope import LIVE
+from ktui.adapters.cluster.model import Broker, BrokerState, ClusterSnapshot, Controller, Mode, ReadFailure
+from ktui.adapters.cluster.source import EventSink
+from ktui.adapters.common.errors import NoResponseError
+from ktui.adapters.live.connect import LiveCluster
+from ktui.adapters.live.oneshot import OpenCluster, require_topics
+from ktui.adapters.live.poll_source import PollSource
+from ktui.adapters.live.state_publisher import StatePublisher
+from ktui.adapters.polling.poller import Poller
+from ktui.adapters.polling.scope import LIVE
 from tests.adapters.cluster.clusters import state
 from tests.adapters.polling.poll_states import NowherePool
 from tests.support.patience import PATIENCE_S

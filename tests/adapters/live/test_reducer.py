@@ -4,7 +4,7 @@ from dataclasses import replace
 
 import pytest
 
-from ktui._adapters.cluster.events import (
+from ktui.adapters.cluster.events import (
     BrokersChanged,
     ClusterIdentified,
     ControllerChanged,
@@ -15,16 +15,16 @@ from ktui._adapters.cluster.events import (
     SourceState,
     TopicsReplaced,
 )
-from ktui._adapters.cluster.health import PartitionClass
-from ktui._adapters.cluster.model import NO_BROKER, BrokerState, Controller, Migration, Mode
-from ktui._adapters.cluster.partitions import partition_at
-from ktui._adapters.cluster.topics import TopicSettings
-from ktui._adapters.common.errors import FailureKind
-from ktui._adapters.live.problem_detector import ProblemDetector
-from ktui._adapters.live.reducer import TimelineReducer
-from ktui._adapters.problems.model import NO_EFFECT, SuggestedAction
-from ktui._compat.retired.cluster import build_table
+from ktui.adapters.cluster.health import PartitionClass
+from ktui.adapters.cluster.model import NO_BROKER, BrokerState, Controller, Migration, Mode
+from ktui.adapters.cluster.partitions import partition_at
+from ktui.adapters.cluster.topics import TopicSettings
+from ktui.adapters.common.errors import FailureKind
+from ktui.adapters.live.problem_detector import ProblemDetector
+from ktui.adapters.live.reducer import TimelineReducer
+from ktui.adapters.problems.model import NO_EFFECT, SuggestedAction
 from tests.adapters.cluster.clusters import broker, partition, stamp, state, table
+from tests.support.clusters.tables import build_table
 
 ZK = SourceName.ZOOKEEPER
 

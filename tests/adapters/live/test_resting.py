@@ -9,13 +9,13 @@ from typing import Any, Final, TypeVar
 
 import pytest
 
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.cluster.model import BrokerState
-from ktui._adapters.groups.schedule import MAX_CYCLE_S
-from ktui._adapters.live.connect import make_cluster
-from ktui._adapters.polling import rest, topics
-from ktui._adapters.rates.keys import CLUSTER
-from ktui._adapters.rates.sampling import poller as rates_poller
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.cluster.model import BrokerState
+from ktui.adapters.groups.schedule import MAX_CYCLE_S
+from ktui.adapters.live.connect import make_cluster
+from ktui.adapters.polling import rest, topics
+from ktui.adapters.rates.keys import CLUSTER
+from ktui.adapters.rates.sampling import poller as rates_poller
 from tests.support.network import simulated_cluster
 from tests.support.network.simulated_cluster import BROKERS, GROUP, SimulatedCluster, Values
 from tests.support.virtual_time import seconds_until

@@ -8,11 +8,11 @@ from dataclasses import replace
 
 import pytest
 
-from ktui._adapters.cluster.events import ClusterEvent
-from ktui._adapters.cluster.model import ClusterSnapshot
-from ktui._adapters.live.reducer import TimelineReducer
-from ktui._adapters.live.snapshot_publisher import SnapshotPublisher
-from ktui._adapters.live.snapshot_reducer import SnapshotReducer
+from ktui.adapters.cluster.events import ClusterEvent
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.live.reducer import TimelineReducer
+from ktui.adapters.live.snapshot_publisher import SnapshotPublisher
+from ktui.adapters.live.snapshot_reducer import SnapshotReducer
 from tests.adapters.cluster.histories import history, snapshot_content
 
 

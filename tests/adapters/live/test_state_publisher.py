@@ -10,14 +10,14 @@ from typing import Any
 
 import pytest
 
-from ktui._adapters.cluster.events import BrokersChanged, ClusterEvent, TopicsReplaced
-from ktui._adapters.cluster.model import ClusterSnapshot
-from ktui._adapters.common.gc_tuning import MIN_OBJECTS_TO_FREEZE
-from ktui._adapters.latency.model import BrokerLatency, LatencySnapshot
-from ktui._adapters.live import state_publisher
-from ktui._adapters.live.state_publisher import BATCH_S, ClusterState, StatePublisher, precompute_totals
-from ktui._adapters.problems.tracker import LATEST_CHANGES, ProblemsSnapshot
-from ktui._adapters.rates.snapshot import EMPTY_RATES, RatesSnapshot
+from ktui.adapters.cluster.events import BrokersChanged, ClusterEvent, TopicsReplaced
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.common.gc_tuning import MIN_OBJECTS_TO_FREEZE
+from ktui.adapters.latency.model import BrokerLatency, LatencySnapshot
+from ktui.adapters.live import state_publisher
+from ktui.adapters.live.state_publisher import BATCH_S, ClusterState, StatePublisher, precompute_totals
+from ktui.adapters.problems.tracker import LATEST_CHANGES, ProblemsSnapshot
+from ktui.adapters.rates.snapshot import EMPTY_RATES, RatesSnapshot
 from tests.adapters.cluster.clusters import broker, stamp, state, table
 from tests.support.patience import PATIENCE_S
 from tests.support.virtual_time import run_virtual

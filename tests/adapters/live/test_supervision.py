@@ -7,10 +7,10 @@ from functools import partial
 
 import pytest
 
-from ktui._adapters.cluster.events import ClusterEvent, SourceName, SourceState
-from ktui._adapters.cluster.source import EventSink
-from ktui._adapters.common.errors import NoResponseError
-from ktui._adapters.live.supervision import supervise, supervise_watch
+from ktui.adapters.cluster.events import ClusterEvent, SourceName, SourceState
+from ktui.adapters.cluster.source import EventSink
+from ktui.adapters.common.errors import NoResponseError
+from ktui.adapters.live.supervision import supervise, supervise_watch
 from tests.support.patience import PATIENCE_S
 
 

@@ -6,10 +6,10 @@ import asyncio
 
 import pytest
 
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.cluster.problems.node_states import NodeCondition, voter_health
-from ktui._adapters.problems.model import SuggestedAction
-from ktui._adapters.safe_to_stop.observation import node_statuses
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.cluster.problems.node_states import NodeCondition, voter_health
+from ktui.adapters.problems.model import SuggestedAction
+from ktui.adapters.safe_to_stop.observation import node_statuses
 from tests.adapters.live.proxied_cluster import Proxied
 from tests.support.network.simulated_cluster import HOST, Values
 

@@ -10,16 +10,16 @@ from pathlib import Path
 
 import pytest
 
-from ktui._adapters.changes.topic_spec import CreateTopic
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.common.errors import GuardError, WrongClusterError
-from ktui._adapters.live import connect
-from ktui._adapters.live.connect import make_cluster
-from ktui._adapters.live.diagnostics import ConnectionCheck, diagnose_cluster
-from ktui._adapters.live.oneshot import open_cluster
-from ktui._adapters.live.problem_detector import ProblemDetector
-from ktui._adapters.polling import brokers, mismatches
-from ktui._adapters.problems.model import Severity
+from ktui.adapters.changes.topic_spec import CreateTopic
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.common.errors import GuardError, WrongClusterError
+from ktui.adapters.live import connect
+from ktui.adapters.live.connect import make_cluster
+from ktui.adapters.live.diagnostics import ConnectionCheck, diagnose_cluster
+from ktui.adapters.live.oneshot import open_cluster
+from ktui.adapters.live.problem_detector import ProblemDetector
+from ktui.adapters.polling import brokers, mismatches
+from ktui.adapters.problems.model import Severity
 from tests.support.clusters.foreign import MISSING, OPTIONAL, Foreign
 from tests.support.live import Live, target
 from tests.support.network.non_kafka_servers import black_hole, closed_port

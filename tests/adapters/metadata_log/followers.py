@@ -7,15 +7,15 @@ from collections.abc import AsyncIterator, Callable
 from contextlib import asynccontextmanager
 from typing import Any, cast
 
-from ktui._adapters.authentication.security import PLAINTEXT
-from ktui._adapters.client.connections.pool import BrokerPool
-from ktui._adapters.cluster.events import ClusterEvent
-from ktui._adapters.cluster.model import Mode
-from ktui._adapters.metadata_log.controllers import ControllerDirectory
-from ktui._adapters.metadata_log.follower import LogFollower
-from ktui._adapters.metadata_log.leader_client import QuorumLeaderClient
-from ktui._adapters.metadata_log.source import MetadataLogSource
-from ktui._adapters.polling.log_coverage import LogCoverage
+from ktui.adapters.authentication.security import PLAINTEXT
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.cluster.events import ClusterEvent
+from ktui.adapters.cluster.model import Mode
+from ktui.adapters.metadata_log.controllers import ControllerDirectory
+from ktui.adapters.metadata_log.follower import LogFollower
+from ktui.adapters.metadata_log.leader_client import QuorumLeaderClient
+from ktui.adapters.metadata_log.source import MetadataLogSource
+from ktui.adapters.polling.log_coverage import LogCoverage
 from tests.adapters.metadata_log.quorum import ADDRESSES, Quorum
 from tests.adapters.polling.poll_states import state as poll_state
 from tests.support.patience import PATIENCE_S

@@ -7,10 +7,10 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
-from ktui._adapters.client.connections.lane import Lane
-from ktui._adapters.client.connections.link import Link, VersionRange
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.errors import ConnectError, ConnectStep
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.connections.link import Link, VersionRange
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import ConnectError, ConnectStep
 from tests.adapters.client.connections.scripted_link import Sent, response
 
 FETCH, FETCH_SNAPSHOT = 1, 59

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterable
 from dataclasses import dataclass, field, replace
 
-from ktui._adapters.cluster.events import TopicState
-from ktui._adapters.cluster.partitions import partitions
+from ktui.adapters.cluster.events import TopicState
+from ktui.adapters.cluster.partitions import partitions
 from tests.adapters.metadata_log.reference_log import Record
 
 

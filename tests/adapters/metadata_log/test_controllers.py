@@ -6,12 +6,12 @@ import asyncio
 
 import pytest
 
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.errors import NoResponseError
-from ktui._adapters.metadata_log import controllers as module
-from ktui._adapters.metadata_log.controllers import ControllerDirectory
-from ktui._adapters.polling.configured_controllers import ConfiguredControllers
-from ktui._adapters.polling.poller import PollState
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import NoResponseError
+from ktui.adapters.metadata_log import controllers as module
+from ktui.adapters.metadata_log.controllers import ControllerDirectory
+from ktui.adapters.polling.configured_controllers import ConfiguredControllers
+from ktui.adapters.polling.poller import PollState
 from tests.adapters.polling.poll_states import state as poll_state
 
 HUNG, LEADER, BROKER = Address("c", 101), Address("c", 102), Address("b", 1)

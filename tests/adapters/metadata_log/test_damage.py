@@ -11,11 +11,11 @@ from typing import Final, NamedTuple
 
 import pytest
 
-from ktui._adapters.common.errors import ConfigError, ProtocolError
-from ktui._adapters.metadata_log.decoding import reader
-from ktui._adapters.polling.log_coverage import LogState
-from ktui._adapters.recordings.metadata_tape import MetadataLogTape
-from ktui._adapters.recordings.player import Player
+from ktui.adapters.common.errors import ConfigError, ProtocolError
+from ktui.adapters.metadata_log.decoding import reader
+from ktui.adapters.polling.log_coverage import LogState
+from ktui.adapters.recordings.metadata_tape import MetadataLogTape
+from ktui.adapters.recordings.player import Player
 from tests.adapters.metadata_log.followers import Following, running, until
 from tests.adapters.metadata_log.quorum import Quorum
 from tests.adapters.metadata_log.record_builders import partition, topic
@@ -191,7 +191,7 @@ def test_replay_resumes_at_a_checkpoint_within_the_damaged_segment(tmp_path: Pat
 async def test_damage_while_following_falls_back_to_polling(
     byte: int, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("ktui._adapters.metadata_log.source.FALLBACK_AFTER_S", 0.1)
+    monkeypatch.setattr("ktui.adapters.metadata_log.source.FALLBACK_AFTER_S", 0.1)
     quorum, batch = Quorum(), bytearray(LOG[1])
     batch[byte] ^= 1
     quorum.append(LOG[0], 2)

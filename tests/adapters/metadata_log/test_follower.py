@@ -6,9 +6,9 @@ from typing import Any
 
 import pytest
 
-from ktui._adapters.cluster.events import ClusterEvent, ControllerChanged, Gap, TopicsReplaced
-from ktui._adapters.common.errors import AdapterError, AuthorizationError, ConnectError, RequestError
-from ktui._adapters.metadata_log.controllers import parse_voters
+from ktui.adapters.cluster.events import ClusterEvent, ControllerChanged, Gap, TopicsReplaced
+from ktui.adapters.common.errors import AdapterError, AuthorizationError, ConnectError, RequestError
+from ktui.adapters.metadata_log.controllers import parse_voters
 from tests.adapters.metadata_log.followers import Following
 from tests.adapters.metadata_log.quorum import Quorum
 from tests.adapters.metadata_log.record_builders import change, partition, topic

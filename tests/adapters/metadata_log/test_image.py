@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from ktui._adapters.cluster.events import (
+from ktui.adapters.cluster.events import (
     SENSITIVE,
     AclsChanged,
     BrokersChanged,
@@ -20,12 +20,12 @@ from ktui._adapters.cluster.events import (
     Stamp,
     TopicsReplaced,
 )
-from ktui._adapters.cluster.model import BrokerState, Controller, Mode
-from ktui._adapters.cluster.partitions import partition_at, partitions
-from ktui._adapters.cluster.topics import TopicSettings
-from ktui._adapters.common.steps import run_steps_sync
-from ktui._adapters.metadata_log.decoding.reader import iter_log_batches
-from ktui._adapters.metadata_log.image import MetadataImage
+from ktui.adapters.cluster.model import BrokerState, Controller, Mode
+from ktui.adapters.cluster.partitions import partition_at, partitions
+from ktui.adapters.cluster.topics import TopicSettings
+from ktui.adapters.common.steps import run_steps_sync
+from ktui.adapters.metadata_log.decoding.reader import iter_log_batches
+from ktui.adapters.metadata_log.image import MetadataImage
 from tests.adapters.metadata_log.record_builders import ORDERS, OTHER, broker, change, partition, topic
 from tests.adapters.metadata_log.reference_log import Record, batch_bytes, batch_of, leader_change
 

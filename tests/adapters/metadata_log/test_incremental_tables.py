@@ -9,12 +9,12 @@ from typing import Any
 
 import pytest
 
-from ktui._adapters.cluster.events import SourceName, Stamp, TopicsReplaced, TopicState
-from ktui._adapters.cluster.partitions import differing_rows, unpack_changed_rows
-from ktui._adapters.cluster.source_topics import SourceTopics
-from ktui._adapters.common.steps import run_steps_sync
-from ktui._adapters.metadata_log.decoding.reader import iter_log_batches
-from ktui._adapters.metadata_log.image import MetadataImage
+from ktui.adapters.cluster.events import SourceName, Stamp, TopicsReplaced, TopicState
+from ktui.adapters.cluster.partitions import differing_rows, unpack_changed_rows
+from ktui.adapters.cluster.source_topics import SourceTopics
+from ktui.adapters.common.steps import run_steps_sync
+from ktui.adapters.metadata_log.decoding.reader import iter_log_batches
+from ktui.adapters.metadata_log.image import MetadataImage
 from tests.adapters.metadata_log.reference_log import Record, batch_of
 
 TOPICS = 40

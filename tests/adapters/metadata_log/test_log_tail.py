@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._adapters.metadata_log.decoding.batches import CorruptLogBatchError
-from ktui._adapters.metadata_log.follower import LogTail
+from ktui.adapters.metadata_log.decoding.batches import CorruptLogBatchError
+from ktui.adapters.metadata_log.follower import LogTail
 from tests.adapters.metadata_log.reference_log import Record, batch_of
 
 NO_OP = Record(20, {})

@@ -8,11 +8,11 @@ from typing import Any
 
 import pytest
 
-from ktui._adapters.client.requests.metadata.request import RawMetadata
-from ktui._adapters.cluster.events import TopicsReplaced
-from ktui._adapters.metadata_log.leader_client import QuorumLeaderClient
-from ktui._adapters.polling.log_coverage import LogCoverage, LogState
-from ktui._adapters.polling.topics import TopicsPoller
+from ktui.adapters.client.requests.metadata.request import RawMetadata
+from ktui.adapters.cluster.events import TopicsReplaced
+from ktui.adapters.metadata_log.leader_client import QuorumLeaderClient
+from ktui.adapters.polling.log_coverage import LogCoverage, LogState
+from ktui.adapters.polling.topics import TopicsPoller
 from tests.adapters.client.requests.metadata import responses
 from tests.adapters.metadata_log.followers import Running, running
 from tests.adapters.metadata_log.record_builders import topic
@@ -108,7 +108,7 @@ def test_brokers_are_polled_if_every_response_is_too_slow_from_the_start(
 async def test_topics_that_were_already_polled_are_polled_until_the_log_is_live(
     were_polled: bool, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("ktui._adapters.polling.log_coverage.HEAD_START_S", 0)
+    monkeypatch.setattr("ktui.adapters.polling.log_coverage.HEAD_START_S", 0)
     shared, _ = state()
     shared.log = LogCoverage(is_wanted=True)
     raw = RawMetadata(12, responses.metadata_response(12, [responses.topic("orders", 1)]))

@@ -9,14 +9,14 @@ from typing import Any, cast
 
 import pytest
 
-from ktui._adapters.cluster.events import SettingsChanged, TopicsReplaced
-from ktui._adapters.cluster.model import Mode
-from ktui._adapters.cluster.topics import TopicSettings
-from ktui._adapters.metadata_log import source as source_module
-from ktui._adapters.metadata_log.controllers import ControllerDirectory
-from ktui._adapters.metadata_log.image import MetadataImage
-from ktui._adapters.metadata_log.leader_client import QuorumLeaderClient
-from ktui._adapters.polling.log_coverage import LogState
+from ktui.adapters.cluster.events import SettingsChanged, TopicsReplaced
+from ktui.adapters.cluster.model import Mode
+from ktui.adapters.cluster.topics import TopicSettings
+from ktui.adapters.metadata_log import source as source_module
+from ktui.adapters.metadata_log.controllers import ControllerDirectory
+from ktui.adapters.metadata_log.image import MetadataImage
+from ktui.adapters.metadata_log.leader_client import QuorumLeaderClient
+from ktui.adapters.polling.log_coverage import LogState
 from tests.adapters.metadata_log.followers import Running, running, until
 from tests.adapters.metadata_log.quorum import ADDRESSES
 from tests.adapters.metadata_log.record_builders import topic

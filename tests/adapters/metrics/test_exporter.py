@@ -10,11 +10,11 @@ from typing import Any
 
 import pytest
 
-from ktui._adapters.cluster.model import Broker, BrokerState, ClusterSnapshot
-from ktui._adapters.groups.model import GroupDetail
-from ktui._adapters.live.state_publisher import ClusterState
-from ktui._adapters.metrics.exporter import MetricsExporter
-from ktui._adapters.metrics.text import response_pieces
+from ktui.adapters.cluster.model import Broker, BrokerState, ClusterSnapshot
+from ktui.adapters.groups.model import GroupDetail
+from ktui.adapters.live.state_publisher import ClusterState
+from ktui.adapters.metrics.exporter import MetricsExporter
+from ktui.adapters.metrics.text import response_pieces
 from tests.support.virtual_time import run_virtual
 
 

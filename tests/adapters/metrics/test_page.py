@@ -18,21 +18,21 @@ from typing import Any
 
 import pytest
 
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.cluster.model import ClusterSnapshot
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.groups.log_offsets import LeaderRanges
-from ktui._adapters.groups.model import GroupDetail, GroupType
-from ktui._adapters.live.connect import make_cluster
-from ktui._adapters.live.state_publisher import ClusterState
-from ktui._adapters.metrics.exporter import MetricsExporter
-from ktui._adapters.metrics.gzip_pieces import compress_piece, join_as_gzip
-from ktui._adapters.metrics.server import MetricsServer
-from ktui._adapters.metrics.text import MetricsPage, compress_page, response_pieces
-from ktui._adapters.watch.watcher import WatcherHealth
-from ktui._compat.retired.metrics import build_metrics_page
-from ktui._tui.cli.watch.runner import parse_listen_address
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.groups.log_offsets import LeaderRanges
+from ktui.adapters.groups.model import GroupDetail, GroupType
+from ktui.adapters.live.connect import make_cluster
+from ktui.adapters.live.state_publisher import ClusterState
+from ktui.adapters.metrics.exporter import MetricsExporter
+from ktui.adapters.metrics.gzip_pieces import compress_piece, join_as_gzip
+from ktui.adapters.metrics.server import MetricsServer
+from ktui.adapters.metrics.text import MetricsPage, compress_page, response_pieces
+from ktui.adapters.watch.watcher import WatcherHealth
+from ktui.tui.cli.watch.runner import parse_listen_address
+from tests.support.leftovers.metrics import build_metrics_page
 from tests.support.programs.watch_process import HOST, samples
 from tests.tui.builders import NOW, kraft, partition, topic
 from tests.tui.group_builders import READER, detail, listed, part, view
@@ -215,7 +215,7 @@ async def test_old_metrics_page_is_discarded_if_rendering_a_new_one_fails(
 ) -> None:
     exporter = MetricsExporter(make_cluster(ConnectionConfig(bootstrap_servers=(Address(HOST, 1),))), "c")
     exporter.page = compress_page(page(), "c")
-    monkeypatch.setattr("ktui._adapters.metrics.exporter._build_page", lambda *_, **__: 1 / 0)
+    monkeypatch.setattr("ktui.adapters.metrics.exporter._build_page", lambda *_, **__: 1 / 0)
     with pytest.raises(ExceptionGroup):
         await exporter.run()
     assert not exporter.page
@@ -225,12 +225,12 @@ async def test_old_metrics_page_is_discarded_if_rendering_a_new_one_fails(
 async def test_deleted_topics_and_groups_are_filtered_out_of_the_cached_metrics_page(
     monkeypatch: pytest.MonkeyPatch, block_bytes: int
 ) -> None:
-    monkeypatch.setattr("ktui._adapters.metrics.text._BLOCK_BYTES", block_bytes)
+    monkeypatch.setattr("ktui.adapters.metrics.text._BLOCK_BYTES", block_bytes)
     cluster = make_cluster(ConnectionConfig(bootstrap_servers=(Address(HOST, 1),)))
     exporter, details = MetricsExporter(cluster, "c"), {name: replace(BILLING, name=name) for name in "abx"}
     state = ClusterState(CLUSTER, groups=view(*map(listed, "abx"), details=details))
     exporter._render_page(state, [RANGES], NOW - 1)
-    monkeypatch.delattr("ktui._adapters.metrics.exporter._build_page")
+    monkeypatch.delattr("ktui.adapters.metrics.exporter._build_page")
 
     def served(snapshot: ClusterSnapshot, groups: str) -> list[str]:
         """Return the lines served for the cluster alone and alongside another cluster."""
@@ -299,7 +299,7 @@ def test_broker_metrics_are_omitted_until_the_brokers_are_loaded() -> None:
 async def test_topics_and_groups_are_aggregated_separately_and_the_switch_is_logged_once(
     large: str, partitions: int, groups: int, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("ktui._adapters.metrics.exporter.MAX_EXPORTED_PARTITIONS", 4)
+    monkeypatch.setattr("ktui.adapters.metrics.exporter.MAX_EXPORTED_PARTITIONS", 4)
     details = {name: replace(BILLING, name=name, read_at=math.inf) for name in "abc"[:groups]}
     snapshot = kraft([topic("orders", [partition(index, (1, 2, 3)) for index in range(partitions)])])
     state, log = ClusterState(snapshot, groups=view(*map(listed, details), details=details)), []

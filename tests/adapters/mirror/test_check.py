@@ -6,12 +6,12 @@ import time
 
 import pytest
 
-from ktui._adapters.mirror import check, heartbeats
-from ktui._adapters.mirror.evidence import IncomingFlow
-from ktui._adapters.mirror.groups import ClusterGroups
-from ktui._adapters.mirror.incoming import FlowHeartbeat
-from ktui._adapters.mirror.pairing import PairedFlow
-from ktui._adapters.records.decoding.mirror_records import Heartbeat
+from ktui.adapters.mirror import check, heartbeats
+from ktui.adapters.mirror.evidence import IncomingFlow
+from ktui.adapters.mirror.groups import ClusterGroups
+from ktui.adapters.mirror.incoming import FlowHeartbeat
+from ktui.adapters.mirror.pairing import PairedFlow
+from ktui.adapters.records.decoding.mirror_records import Heartbeat
 
 
 @pytest.mark.parametrize(

@@ -7,9 +7,9 @@ from unittest.mock import AsyncMock
 
 import pytest
 
-from ktui._adapters.common.errors import AdapterError, FailureKind
-from ktui._adapters.mirror import evidence
-from ktui._adapters.topic_diff.unchecked import Unchecked
+from ktui.adapters.common.errors import AdapterError, FailureKind
+from ktui.adapters.mirror import evidence
+from ktui.adapters.topic_diff.unchecked import Unchecked
 from tests.tui.builders import kraft, topic
 
 

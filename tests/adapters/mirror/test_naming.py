@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._adapters.cluster.mirror_topics import flow_topics
-from ktui._adapters.mirror.evidence import CopiedOffset, IncomingFlow
-from ktui._adapters.mirror.naming import find_naming
+from ktui.adapters.cluster.mirror_topics import flow_topics
+from ktui.adapters.mirror.evidence import CopiedOffset, IncomingFlow
+from ktui.adapters.mirror.naming import find_naming
 from tests.tui.builders import kraft, topic
 
 TOPICS = ("orders", "_audit", "devices.heartbeats")

@@ -7,20 +7,20 @@ from typing import Any
 
 import pytest
 
-from ktui._adapters.client.types import OffsetRange, TopicPartition
-from ktui._adapters.mirror.evidence import CopiedOffset, IncomingFlow
-from ktui._adapters.mirror.followers import SyncHistory
-from ktui._adapters.mirror.groups import ClusterGroups, GroupOffsets
-from ktui._adapters.mirror.model import MirroredTopic, Readiness
-from ktui._adapters.mirror.naming import Naming
-from ktui._adapters.mirror.pairing import PairedFlow
-from ktui._adapters.mirror.progress import PartitionState, count_lost
-from ktui._adapters.mirror.readiness import FailoverForecast, count_overlap
-from ktui._adapters.mirror.refills import find_refilled
-from ktui._adapters.mirror.samples import Samples
-from ktui._adapters.mirror.topics import Backlog, FlowProgress
-from ktui._adapters.records.decoding.mirror_records import Checkpoint, FailedTask
-from ktui._adapters.topic_diff.compare import Difference, DifferenceKind
+from ktui.adapters.client.types import OffsetRange, TopicPartition
+from ktui.adapters.mirror.evidence import CopiedOffset, IncomingFlow
+from ktui.adapters.mirror.followers import SyncHistory
+from ktui.adapters.mirror.groups import ClusterGroups, GroupOffsets
+from ktui.adapters.mirror.model import MirroredTopic, Readiness
+from ktui.adapters.mirror.naming import Naming
+from ktui.adapters.mirror.pairing import PairedFlow
+from ktui.adapters.mirror.progress import PartitionState, count_lost
+from ktui.adapters.mirror.readiness import FailoverForecast, count_overlap
+from ktui.adapters.mirror.refills import find_refilled
+from ktui.adapters.mirror.samples import Samples
+from ktui.adapters.mirror.topics import Backlog, FlowProgress
+from ktui.adapters.records.decoding.mirror_records import Checkpoint, FailedTask
+from ktui.adapters.topic_diff.compare import Difference, DifferenceKind
 from tests.support.mirror_records import sync_record
 
 KEY, COPY = ("t", 0), ("a.t", 0)

@@ -6,18 +6,18 @@ import random
 
 import pytest
 
-from ktui._adapters.client.types import OffsetRange
-from ktui._adapters.groups.model import PartitionOffset
-from ktui._adapters.groups.unread import FirstRecord
-from ktui._adapters.mirror.evidence import CopiedOffset
-from ktui._adapters.mirror.followers import SyncedPartition
-from ktui._adapters.mirror.groups import ClusterGroups, GroupOffsets
-from ktui._adapters.mirror.offset_map import OffsetMap
-from ktui._adapters.mirror.progress import PartitionState
-from ktui._adapters.mirror.reach import ResumePoint, read_shortfalls
-from ktui._adapters.mirror.samples import Samples
-from ktui._adapters.mirror.topics import FlowProgress
-from ktui._adapters.records.decoding.mirror_records import OffsetSync
+from ktui.adapters.client.types import OffsetRange
+from ktui.adapters.groups.model import PartitionOffset
+from ktui.adapters.groups.unread import FirstRecord
+from ktui.adapters.mirror.evidence import CopiedOffset
+from ktui.adapters.mirror.followers import SyncedPartition
+from ktui.adapters.mirror.groups import ClusterGroups, GroupOffsets
+from ktui.adapters.mirror.offset_map import OffsetMap
+from ktui.adapters.mirror.progress import PartitionState
+from ktui.adapters.mirror.reach import ResumePoint, read_shortfalls
+from ktui.adapters.mirror.samples import Samples
+from ktui.adapters.mirror.topics import FlowProgress
+from ktui.adapters.records.decoding.mirror_records import OffsetSync
 
 Log = dict[int, int]
 """The offset of each record, by its timestamp."""

@@ -8,17 +8,17 @@ from math import inf
 
 import pytest
 
-from ktui._adapters.groups.model import GroupDetail, GroupPartition, LagStatus
-from ktui._adapters.groups.problems import GroupProblems
-from ktui._adapters.groups.snapshot import GroupsSnapshot
-from ktui._adapters.mirror import checkpoints
-from ktui._adapters.mirror.checkpoints import mark_standby_groups
-from ktui._adapters.mirror.incoming import NO_FLOWS
-from ktui._adapters.mirror.logs import CompactedLog, LogEntry
-from ktui._adapters.mirror.poller import FlowPoller
-from ktui._adapters.mirror.standby import Checkpointed, StandbyMarker, as_standby
-from ktui._adapters.records.decoding.mirror_records import Checkpoint
-from ktui._tui.cells.lag_cells import is_behind, status_cell
+from ktui.adapters.groups.model import GroupDetail, GroupPartition, LagStatus
+from ktui.adapters.groups.problems import GroupProblems
+from ktui.adapters.groups.snapshot import GroupsSnapshot
+from ktui.adapters.mirror import checkpoints
+from ktui.adapters.mirror.checkpoints import mark_standby_groups
+from ktui.adapters.mirror.incoming import NO_FLOWS
+from ktui.adapters.mirror.logs import CompactedLog, LogEntry
+from ktui.adapters.mirror.poller import FlowPoller
+from ktui.adapters.mirror.standby import Checkpointed, StandbyMarker, as_standby
+from ktui.adapters.records.decoding.mirror_records import Checkpoint
+from ktui.tui.cells.lag_cells import is_behind, status_cell
 from tests.tui.builders import NOW, kraft, small, topic
 
 CHECKPOINTED = {"billing": Checkpointed("eu", {("invoices", 0): 5}, NOW - 7200, is_complete=False)}

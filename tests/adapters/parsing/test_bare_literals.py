@@ -2,7 +2,7 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._adapters.parsing.json_field_syntax import parse_bare_literal
+from ktui.adapters.parsing.json_field_syntax import parse_bare_literal
 
 
 @pytest.mark.parametrize("word", ["2026-02-30", "2026-13-01", "2026-03-01T25:00"])

@@ -2,7 +2,7 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._adapters.parsing.fields import FieldTimeContext, parse_byte_rate
+from ktui.adapters.parsing.fields import FieldTimeContext, parse_byte_rate
 
 NOW = FieldTimeContext(lambda: 0)
 

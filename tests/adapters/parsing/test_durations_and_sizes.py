@@ -2,8 +2,8 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._adapters.parsing.durations import parse_duration_ms
-from ktui._adapters.parsing.sizes import parse_size_bytes
+from ktui.adapters.parsing.durations import parse_duration_ms
+from ktui.adapters.parsing.sizes import parse_size_bytes
 
 
 @pytest.mark.parametrize(

@@ -4,7 +4,7 @@ from datetime import UTC
 
 import pytest
 
-from ktui._adapters.parsing.fields import (
+from ktui.adapters.parsing.fields import (
     Field,
     FieldError,
     FieldTimeContext,

@@ -5,7 +5,7 @@ import re
 
 import pytest
 
-from ktui._adapters.parsing.safe_regex import RegexTimeoutError, safe_search
+from ktui.adapters.parsing.safe_regex import RegexTimeoutError, safe_search
 
 
 @pytest.mark.parametrize(

@@ -6,7 +6,7 @@ from zoneinfo import ZoneInfo
 
 import pytest
 
-from ktui._adapters.parsing.timestamps import (
+from ktui.adapters.parsing.timestamps import (
     InvalidTimeError,
     format_timestamp_ms,
     iso_utc,

@@ -7,7 +7,7 @@ from itertools import combinations
 from math import ceil, comb, inf, prod
 from random import Random
 
-from ktui._adapters.placement.model import ClusterLayout, PartitionLayout, Replicas
+from ktui.adapters.placement.model import ClusterLayout, PartitionLayout, Replicas
 from tests.adapters.placement.layouts import random_layout
 
 MAX_PLACEMENTS = 100_000

@@ -7,8 +7,8 @@ from collections.abc import Iterable, Mapping
 from dataclasses import replace
 from random import Random
 
-from ktui._adapters.cluster.model import LogDirUsage
-from ktui._adapters.placement.model import (
+from ktui.adapters.cluster.model import LogDirUsage
+from ktui.adapters.placement.model import (
     BrokerLayout,
     ClusterLayout,
     PartitionLayout,

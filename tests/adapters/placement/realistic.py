@@ -7,7 +7,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from random import Random
 
-from ktui._adapters.placement.model import BrokerLayout, ClusterLayout, PartitionLayout, PlacementPlan
+from ktui.adapters.placement.model import BrokerLayout, ClusterLayout, PartitionLayout, PlacementPlan
 from tests.adapters.placement.layouts import disk
 
 GB = 10**9

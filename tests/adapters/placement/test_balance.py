@@ -9,10 +9,10 @@ from random import Random
 
 import pytest
 
-from ktui._adapters.cluster.model import LogDirUsage
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.placement.balance import plan_balance
-from ktui._adapters.placement.model import BalanceGoal, ClusterLayout, PartitionState
+from ktui.adapters.cluster.model import LogDirUsage
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.placement.balance import plan_balance
+from ktui.adapters.placement.model import BalanceGoal, ClusterLayout, PartitionState
 from tests.adapters.placement.layouts import (
     MIB,
     after_bytes,

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from ktui._adapters.cluster.model import LogDirUsage
-from ktui._adapters.placement.disk_room import DiskRoom
+from ktui.adapters.cluster.model import LogDirUsage
+from ktui.adapters.placement.disk_room import DiskRoom
 from tests.adapters.placement.layouts import disk
 
 

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._adapters.placement.balance import plan_balance
-from ktui._adapters.placement.model import BalanceGoal, BrokerLayout, ClusterLayout
-from ktui._adapters.placement.replicas import plan_drain, plan_replication_factor
+from ktui.adapters.placement.balance import plan_balance
+from ktui.adapters.placement.model import BalanceGoal, BrokerLayout, ClusterLayout
+from ktui.adapters.placement.replicas import plan_drain, plan_replication_factor
 from tests.adapters.placement.layouts import after_bytes, disk, parse, with_broker
 
 

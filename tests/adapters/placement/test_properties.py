@@ -7,10 +7,10 @@ from random import Random
 
 import pytest
 
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.placement.balance import plan_balance
-from ktui._adapters.placement.model import BalanceGoal, ClusterLayout, PlacementPlan
-from ktui._adapters.placement.replicas import plan_drain, plan_replication_factor
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.placement.balance import plan_balance
+from ktui.adapters.placement.model import BalanceGoal, ClusterLayout, PlacementPlan
+from ktui.adapters.placement.replicas import plan_drain, plan_replication_factor
 from tests.adapters.placement.exhaustive import best_plan, keeps_rack_spread, small_case
 from tests.adapters.placement.layouts import after_bytes, applied, random_layout
 from tests.support.figures import Report

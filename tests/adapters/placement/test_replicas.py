@@ -7,9 +7,9 @@ from functools import partial
 
 import pytest
 
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.placement.model import ClusterLayout, PartitionState, PlacementPlan, Replicas
-from ktui._adapters.placement.replicas import plan_drain, plan_replication_factor
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.placement.model import ClusterLayout, PartitionState, PlacementPlan, Replicas
+from ktui.adapters.placement.replicas import plan_drain, plan_replication_factor
 from tests.adapters.placement.layouts import after_bytes, build, disk, parse, with_broker, with_partition
 
 OFF_3 = parse("8@1,3 6@2,3 4@3,4 2@1,2 5@1,4", 4)

@@ -8,9 +8,9 @@ from random import Random
 
 import pytest
 
-from ktui._adapters.placement.balance import plan_balance
-from ktui._adapters.placement.model import BalanceGoal, PlacementPlan
-from ktui._adapters.placement.replicas import plan_drain, plan_replication_factor
+from ktui.adapters.placement.balance import plan_balance
+from ktui.adapters.placement.model import BalanceGoal, PlacementPlan
+from ktui.adapters.placement.replicas import plan_drain, plan_replication_factor
 from tests.adapters.placement.layouts import after_bytes, applied, disk, parse, with_broker, with_partition
 from tests.adapters.placement.realistic import GB, Cluster, random_cluster, topic
 

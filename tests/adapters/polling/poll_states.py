@@ -6,19 +6,19 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import cast
 
-from ktui._adapters.client.connections.any_broker import PreferredEndpoints
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.client.connections.lane import Lane
-from ktui._adapters.client.connections.link import VersionRange
-from ktui._adapters.client.connections.network_meter import NetworkMeter
-from ktui._adapters.client.connections.pool import BrokerPool
-from ktui._adapters.cluster.events import ClusterEvent, SourceState
-from ktui._adapters.cluster.model import Broker, BrokerState, Mode
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.live.problem_detector import ProblemDetector
-from ktui._adapters.live.snapshot_reducer import SnapshotReducer
-from ktui._adapters.polling.poller import PollState
-from ktui._adapters.problems.model import Problem
+from ktui.adapters.client.connections.any_broker import PreferredEndpoints
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.connections.link import VersionRange
+from ktui.adapters.client.connections.network_meter import NetworkMeter
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.cluster.events import ClusterEvent, SourceState
+from ktui.adapters.cluster.model import Broker, BrokerState, Mode
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.live.problem_detector import ProblemDetector
+from ktui.adapters.live.snapshot_reducer import SnapshotReducer
+from ktui.adapters.polling.poller import PollState
+from ktui.adapters.problems.model import Problem
 
 
 @dataclass(frozen=True)

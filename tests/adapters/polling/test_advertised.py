@@ -9,16 +9,16 @@ from unittest.mock import AsyncMock
 
 import pytest
 
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.cluster.problems.brokers import check_cluster_unreachable
-from ktui._adapters.common.errors import AuthenticationError, ConnectError, ConnectStep, FailureKind
-from ktui._adapters.live.oneshot import open_cluster
-from ktui._adapters.live.problem_detector import ProblemDetector
-from ktui._adapters.polling.advertised import AdvertisedPoller
-from ktui._adapters.problems.model import SuggestedAction
-from ktui._tui.clusters.summary import ClusterHealth
-from ktui._tui.problems.verdict import health_verdict
-from ktui._widgets.text.cells import Tone
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.cluster.problems.brokers import check_cluster_unreachable
+from ktui.adapters.common.errors import AuthenticationError, ConnectError, ConnectStep, FailureKind
+from ktui.adapters.live.oneshot import open_cluster
+from ktui.adapters.live.problem_detector import ProblemDetector
+from ktui.adapters.polling.advertised import AdvertisedPoller
+from ktui.adapters.problems.model import SuggestedAction
+from ktui.tui.clusters.summary import ClusterHealth
+from ktui.tui.problems.verdict import health_verdict
+from ktui.widgets.text.cells import Tone
 from tests.support.clusters.foreign import BROKERS, MISSING, Foreign, refusing
 from tests.support.network.non_kafka_servers import closed_port
 from tests.support.patience import PROCESS_PATIENCE_S
@@ -75,7 +75,7 @@ async def test_reachability_check_opens_no_extra_connections_to_slow_brokers(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     for module in ("advertised", "mode_and_log_dirs"):
-        monkeypatch.setattr(f"ktui._adapters.polling.{module}.QUICK_TIMEOUT_S", PROCESS_PATIENCE_S)
+        monkeypatch.setattr(f"ktui.adapters.polling.{module}.QUICK_TIMEOUT_S", PROCESS_PATIENCE_S)
     connect = AsyncMock()
     monkeypatch.setattr(AdvertisedPoller, "_connect", connect)
     with refusing(MISSING, throttle_ms=300) as distant, refusing(MISSING) as server:
@@ -91,9 +91,9 @@ def test_cluster_list_shows_a_cluster_as_unreachable_until_an_advertised_address
     server: Foreign, make_known_clusters: KnownClustersFactory, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     # The new address alone must trigger a probe: the one that a refresh starts can still use the old address.
-    monkeypatch.setattr("ktui._adapters.polling.advertised.PROBE_PERIOD_S", 3_600.0)
+    monkeypatch.setattr("ktui.adapters.polling.advertised.PROBE_PERIOD_S", 3_600.0)
     monkeypatch.setattr(
-        "ktui._adapters.live.poll_source.PollSource.refresh", lambda source: source.brokers.hurry()
+        "ktui.adapters.live.poll_source.PollSource.refresh", lambda source: source.brokers.hurry()
     )
     known = make_known_clusters(profile("a", server.address))
     silent = wait_for_summary(known, "a", lambda glance: glance.health is ClusterHealth.SILENT)

@@ -6,14 +6,14 @@ import asyncio
 
 import pytest
 
-from ktui._adapters.authentication import login_limiter
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.connections.lane import Lane
-from ktui._adapters.client.connections.link import Link
-from ktui._adapters.client.requests.describe_cluster import ClusterDescription, DescribedBroker
-from ktui._adapters.cluster.events import SourceState
-from ktui._adapters.common.errors import AdapterError, FailureKind, NoResponseError
-from ktui._adapters.polling import brokers
+from ktui.adapters.authentication import login_limiter
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.requests.describe_cluster import ClusterDescription, DescribedBroker
+from ktui.adapters.cluster.events import SourceState
+from ktui.adapters.common.errors import AdapterError, FailureKind, NoResponseError
+from ktui.adapters.polling import brokers
 from tests.adapters.client.connections.authenticating_cluster import Cluster, login
 from tests.adapters.client.connections.pool_helpers import send_raw_request
 from tests.adapters.client.connections.sasl_stubs import AUTHENTICATE

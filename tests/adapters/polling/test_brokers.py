@@ -7,13 +7,13 @@ from unittest.mock import AsyncMock
 
 import pytest
 
-from ktui._adapters.client.requests.describe_cluster import ClusterDescription, DescribedBroker
-from ktui._adapters.cluster.events import BrokersChanged, SourceState
-from ktui._adapters.cluster.model import MIN_ISR, NO_BROKER, Mode
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.errors import ConnectError, ConnectStep, NoResponseError, WrongClusterError
-from ktui._adapters.polling import brokers as module
-from ktui._adapters.polling.brokers import BrokersPoller
+from ktui.adapters.client.requests.describe_cluster import ClusterDescription, DescribedBroker
+from ktui.adapters.cluster.events import BrokersChanged, SourceState
+from ktui.adapters.cluster.model import MIN_ISR, NO_BROKER, Mode
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import ConnectError, ConnectStep, NoResponseError, WrongClusterError
+from ktui.adapters.polling import brokers as module
+from ktui.adapters.polling.brokers import BrokersPoller
 from tests.adapters.polling.poll_states import UnconnectedLink, state
 from tests.support.patience import PATIENCE_S
 

@@ -5,12 +5,12 @@ from collections.abc import Callable
 
 import pytest
 
-from ktui._adapters.client.requests.config_values import ConfigSource, ConfigValue
-from ktui._adapters.client.requests.describe_quorum import QuorumResponse
-from ktui._adapters.cluster.events import ControllerChanged, QuorumObserved
-from ktui._adapters.cluster.model import Quorum
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.errors import (
+from ktui.adapters.client.requests.config_values import ConfigSource, ConfigValue
+from ktui.adapters.client.requests.describe_quorum import QuorumResponse
+from ktui.adapters.cluster.events import ControllerChanged, QuorumObserved
+from ktui.adapters.cluster.model import Quorum
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import (
     AdapterError,
     AuthorizationError,
     ClusterMismatchError,
@@ -20,9 +20,9 @@ from ktui._adapters.common.errors import (
     NoResponseError,
     RequestError,
 )
-from ktui._adapters.polling import configured_controllers
-from ktui._adapters.polling import controller as module
-from ktui._adapters.polling.controller import ControllerPoller
+from ktui.adapters.polling import configured_controllers
+from ktui.adapters.polling import controller as module
+from ktui.adapters.polling.controller import ControllerPoller
 from tests.adapters.polling.poll_states import EmittedEvents, UnconnectedLink, state
 from tests.adapters.timeline.scripted_cluster import ScriptedCluster
 from tests.support.broker_faults import replica

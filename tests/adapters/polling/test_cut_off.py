@@ -9,12 +9,12 @@ from unittest.mock import Mock
 
 import pytest
 
-from ktui._adapters.client.requests.describe_quorum import QuorumResponse
-from ktui._adapters.cluster.model import Quorum
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.errors import NoResponseError
-from ktui._adapters.polling import cut_off
-from ktui._adapters.polling.cut_off import CutOffPoller
+from ktui.adapters.client.requests.describe_quorum import QuorumResponse
+from ktui.adapters.cluster.model import Quorum
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import NoResponseError
+from ktui.adapters.polling import cut_off
+from ktui.adapters.polling.cut_off import CutOffPoller
 from tests.adapters.polling.poll_states import UnconnectedLink, state
 from tests.support.broker_faults import replica
 from tests.support.virtual_time import run_virtual

@@ -6,11 +6,11 @@ from typing import Any
 
 import pytest
 
-from ktui._adapters.cluster.topics import TopicSettings
-from ktui._adapters.common.errors import AuthorizationError, NoResponseError
-from ktui._adapters.polling import defaults as module
-from ktui._adapters.polling.defaults import DefaultsPoller
-from ktui._adapters.polling.poller import PollState
+from ktui.adapters.cluster.topics import TopicSettings
+from ktui.adapters.common.errors import AuthorizationError, NoResponseError
+from ktui.adapters.polling import defaults as module
+from ktui.adapters.polling.defaults import DefaultsPoller
+from ktui.adapters.polling.poller import PollState
 from tests.adapters.polling.poll_states import state
 
 DEFAULTS = TopicSettings(1, 2, 3, "delete")

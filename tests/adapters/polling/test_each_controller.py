@@ -5,12 +5,12 @@ from dataclasses import replace
 
 import pytest
 
-from ktui._adapters.client.requests.describe_quorum import QuorumResponse
-from ktui._adapters.client.requests.metadata_log import Leader
-from ktui._adapters.cluster.events import ControllersAsked
-from ktui._adapters.cluster.model import ControllerProbe, Quorum, QuorumReplica
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.errors import (
+from ktui.adapters.client.requests.describe_quorum import QuorumResponse
+from ktui.adapters.client.requests.metadata_log import Leader
+from ktui.adapters.cluster.events import ControllersAsked
+from ktui.adapters.cluster.model import ControllerProbe, Quorum, QuorumReplica
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import (
     AdapterError,
     AuthenticationError,
     AuthorizationError,
@@ -20,14 +20,14 @@ from ktui._adapters.common.errors import (
     NoResponseError,
     TunnelConnectError,
 )
-from ktui._adapters.polling import each_controller as module
-from ktui._adapters.polling.configured_controllers import ConfiguredControllers
-from ktui._adapters.polling.each_controller import (
+from ktui.adapters.polling import each_controller as module
+from ktui.adapters.polling.configured_controllers import ConfiguredControllers
+from ktui.adapters.polling.each_controller import (
     EachControllerPoller,
     is_node_responding,
     short_failure_reason,
 )
-from ktui._adapters.polling.poller import PollState
+from ktui.adapters.polling.poller import PollState
 from tests.adapters.polling.poll_states import EmittedEvents, UnconnectedLink, state
 from tests.support.broker_faults import OLD_DISK, replaced_voter
 

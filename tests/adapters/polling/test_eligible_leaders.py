@@ -4,13 +4,13 @@ from collections.abc import Sequence
 
 import pytest
 
-from ktui._adapters.client.requests.topic_partitions import PARTITIONS_PER_PAGE, ElrPartition
-from ktui._adapters.cluster.elections import CandidatesByTopic, LeaderCandidates
-from ktui._adapters.cluster.events import EligibleLeadersObserved
-from ktui._adapters.cluster.model import ClusterSnapshot, Mode
-from ktui._adapters.cluster.topics import Topic, TopicMap
-from ktui._adapters.polling import eligible_leaders
-from ktui._adapters.polling.eligible_leaders import EligibleLeadersPoller
+from ktui.adapters.client.requests.topic_partitions import PARTITIONS_PER_PAGE, ElrPartition
+from ktui.adapters.cluster.elections import CandidatesByTopic, LeaderCandidates
+from ktui.adapters.cluster.events import EligibleLeadersObserved
+from ktui.adapters.cluster.model import ClusterSnapshot, Mode
+from ktui.adapters.cluster.topics import Topic, TopicMap
+from ktui.adapters.polling import eligible_leaders
+from ktui.adapters.polling.eligible_leaders import EligibleLeadersPoller
 from tests.adapters.cluster.clusters import table, topic
 from tests.adapters.polling.poll_states import state
 

@@ -6,9 +6,9 @@ import asyncio
 
 import pytest
 
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.common.errors import ConnectError
-from ktui._adapters.polling.head_start import prefetch_metadata
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.errors import ConnectError
+from ktui.adapters.polling.head_start import prefetch_metadata
 from tests.adapters.client.connections.stub import METADATA, Stub, running
 from tests.adapters.client.requests.metadata.responses import metadata_response
 from tests.support.loaded_modules import REPORT, loaded_by
@@ -19,9 +19,9 @@ ID_VERSION = 4
 NO_TOPICS = metadata_response(ID_VERSION, [])
 PREFETCH_SCRIPT = f"""
 import asyncio, sys
-from ktui._adapters.common.addresses import parse_addresses
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.polling.head_start import prefetch_metadata
+from ktui.adapters.common.addresses import parse_addresses
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.polling.head_start import prefetch_metadata
 
 async def ask():
     ahead = await prefetch_metadata(ConnectionConfig(bootstrap_servers=parse_addresses(sys.argv[1], "")))
@@ -50,8 +50,8 @@ async def test_metadata_prefetch_does_not_import_the_response_handlers() -> None
     async with running(stub):
         _, loaded = await asyncio.to_thread(loaded_by, PREFETCH_SCRIPT, str(stub.address))
     assert stub.keys() == [METADATA, METADATA]  # the cluster id, then all topics
-    assert "ktui._adapters.client.connections.pool" in loaded
-    assert loaded.isdisjoint({"ktui._adapters.live.reducer", "ktui._adapters.timeline.timeline"})
+    assert "ktui.adapters.client.connections.pool" in loaded
+    assert loaded.isdisjoint({"ktui.adapters.live.reducer", "ktui.adapters.timeline.timeline"})
 
 
 async def test_metadata_prefetch_failure_is_raised_when_its_result_is_awaited() -> None:

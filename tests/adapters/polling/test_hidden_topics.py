@@ -8,17 +8,17 @@ from dataclasses import dataclass, field
 
 import pytest
 
-from ktui._adapters.client.requests.log_dirs import LogDirs
-from ktui._adapters.client.requests.metadata import missing
-from ktui._adapters.client.requests.metadata.request import RawMetadata
-from ktui._adapters.cluster.events import ClusterEvent
-from ktui._adapters.cluster.model import HIDDEN_TOPICS, NO_TOPICS_RETURNED
-from ktui._adapters.common.errors import AdapterError, AuthorizationError, NoResponseError
-from ktui._adapters.live.reducer import TimelineReducer
-from ktui._adapters.polling import hidden_topics, mode_and_log_dirs
-from ktui._adapters.polling import topics as module
-from ktui._adapters.polling.mode_and_log_dirs import LogDirsPoller
-from ktui._adapters.polling.topics import TopicsPoller
+from ktui.adapters.client.requests.log_dirs import LogDirs
+from ktui.adapters.client.requests.metadata import missing
+from ktui.adapters.client.requests.metadata.request import RawMetadata
+from ktui.adapters.cluster.events import ClusterEvent
+from ktui.adapters.cluster.model import HIDDEN_TOPICS, NO_TOPICS_RETURNED
+from ktui.adapters.common.errors import AdapterError, AuthorizationError, NoResponseError
+from ktui.adapters.live.reducer import TimelineReducer
+from ktui.adapters.polling import hidden_topics, mode_and_log_dirs
+from ktui.adapters.polling import topics as module
+from ktui.adapters.polling.mode_and_log_dirs import LogDirsPoller
+from ktui.adapters.polling.topics import TopicsPoller
 from tests.adapters.client.requests.metadata.responses import T, metadata_response, topic
 from tests.adapters.polling.poll_states import UnconnectedLink, state
 

@@ -7,15 +7,15 @@ from collections.abc import Sequence
 
 import pytest
 
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.client.connections.network_meter import NodeMeter
-from ktui._adapters.client.connections.pool import BrokerPool
-from ktui._adapters.cluster.model import HUNG, Mode
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.errors import ConnectError, ConnectStep, FailureKind
-from ktui._adapters.polling import missed_updates
-from ktui._adapters.polling.hung_brokers import report_hung_brokers
-from ktui._adapters.polling.poller import PollState
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.connections.network_meter import NodeMeter
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.cluster.model import HUNG, Mode
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import ConnectError, ConnectStep, FailureKind
+from ktui.adapters.polling import missed_updates
+from ktui.adapters.polling.hung_brokers import report_hung_brokers
+from ktui.adapters.polling.poller import PollState
 from tests.adapters.polling.poll_states import EmittedEvents
 
 IGNORED = (ConnectStep.PROTOCOL, FailureKind.TIMEOUT)

@@ -7,14 +7,14 @@ from collections.abc import Iterator
 
 import pytest
 
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.cluster.model import Mode
-from ktui._adapters.polling.internal_topics import InternalTopicsPoller
-from ktui._tui.cli.cluster.doctor import _run_doctor
-from ktui._tui.cli.cluster.status import _run_status
-from ktui._tui.cli.groups.listing import list_groups
-from ktui._tui.cli.groups.why import diagnose_group
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.cluster.model import Mode
+from ktui.adapters.polling.internal_topics import InternalTopicsPoller
+from ktui.tui.cli.cluster.doctor import _run_doctor
+from ktui.tui.cli.cluster.status import _run_status
+from ktui.tui.cli.groups.listing import list_groups
+from ktui.tui.cli.groups.why import diagnose_group
 from tests.adapters.polling.poll_states import state
 from tests.support.clusters.foreign import MISSING, Foreign, refusing
 from tests.support.patience import PATIENCE_S
@@ -83,7 +83,7 @@ async def test_down_brokers_are_counted_when_checking_whether_internal_topics_ca
         counts.append(broker_count)
         return {}
 
-    monkeypatch.setattr("ktui._adapters.polling.internal_topics.uncreatable_topics", uncreatable)
+    monkeypatch.setattr("ktui.adapters.polling.internal_topics.uncreatable_topics", uncreatable)
     two_up, _ = state(Mode.ZOOKEEPER, (1, 3))
     poller = InternalTopicsPoller(two_up, lambda: without_broker_2(small()))
     await poller.check()

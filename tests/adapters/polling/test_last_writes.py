@@ -4,13 +4,13 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.cluster.partitions import Partition
-from ktui._adapters.cluster.topics import Topic
-from ktui._adapters.common.errors import NoResponseError, NotSupportedError
-from ktui._adapters.polling.last_writes import MAX_BATCH_PARTITIONS, fetch_last_writes
-from ktui._compat.retired.cluster import build_table
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.cluster.partitions import Partition
+from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.common.errors import NoResponseError, NotSupportedError
+from ktui.adapters.polling.last_writes import MAX_BATCH_PARTITIONS, fetch_last_writes
 from tests.adapters.client.fake_cluster import FakeCluster
+from tests.support.clusters.tables import build_table
 
 
 def topic(name: str, *leaders: int) -> Topic:

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._adapters.common.errors import AdapterError, ConnectError, ConnectStep, FailureKind, NoResponseError
-from ktui._adapters.polling import liveness
-from ktui._adapters.polling.liveness import ROUTINE_EVERY, LivenessPoller
+from ktui.adapters.common.errors import AdapterError, ConnectError, ConnectStep, FailureKind, NoResponseError
+from ktui.adapters.polling import liveness
+from ktui.adapters.polling.liveness import ROUTINE_EVERY, LivenessPoller
 from tests.adapters.polling.poll_states import UnconnectedLink, state
 
 TIMEOUT = NoResponseError("no response")

@@ -2,9 +2,9 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._adapters.client.requests.log_dirs import LogDirs
-from ktui._adapters.polling import mode_and_log_dirs
-from ktui._adapters.polling.mode_and_log_dirs import LogDirsPoller
+from ktui.adapters.client.requests.log_dirs import LogDirs
+from ktui.adapters.polling import mode_and_log_dirs
+from ktui.adapters.polling.mode_and_log_dirs import LogDirsPoller
 from tests.adapters.polling.poll_states import state
 
 

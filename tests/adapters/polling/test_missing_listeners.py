@@ -8,22 +8,22 @@ from unittest.mock import AsyncMock
 
 import pytest
 
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.cluster.events import BrokersChanged, QuorumObserved, TopicsReplaced, TopicState
-from ktui._adapters.cluster.misreported_brokers import count_possible_brokers
-from ktui._adapters.cluster.model import BrokerState, ClusterSnapshot, Mode
-from ktui._adapters.cluster.partition_states import described_partitions
-from ktui._adapters.cluster.partitions import NO_LEADER, NOT_LOADED
-from ktui._adapters.cluster.problems.node_states import broker_health
-from ktui._adapters.live.problem_detector import ProblemDetector
-from ktui._adapters.live.snapshot_reducer import SnapshotReducer
-from ktui._adapters.polling import missing_listeners as module
-from ktui._adapters.safe_to_stop.judge import assess_stop
-from ktui._tui.cli.cluster import status_text
-from ktui._tui.cli.cluster.status_json import status_document
-from ktui._tui.problems.descriptions import shell_step
-from ktui._tui.resources.partitions import offline_commands
-from ktui._tui.views.problems.details import offers_unclean_election
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.cluster.events import BrokersChanged, QuorumObserved, TopicsReplaced, TopicState
+from ktui.adapters.cluster.misreported_brokers import count_possible_brokers
+from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, Mode
+from ktui.adapters.cluster.partition_states import described_partitions
+from ktui.adapters.cluster.partitions import NO_LEADER, NOT_LOADED
+from ktui.adapters.cluster.problems.node_states import broker_health
+from ktui.adapters.live.problem_detector import ProblemDetector
+from ktui.adapters.live.snapshot_reducer import SnapshotReducer
+from ktui.adapters.polling import missing_listeners as module
+from ktui.adapters.safe_to_stop.judge import assess_stop
+from ktui.tui.cli.cluster import status_text
+from ktui.tui.cli.cluster.status_json import status_document
+from ktui.tui.problems.descriptions import shell_step
+from ktui.tui.resources.partitions import offline_commands
+from ktui.tui.views.problems.details import offers_unclean_election
 from tests.adapters.polling.poll_states import UnconnectedLink, state
 from tests.support.broker_faults import cluster, replica, with_isr
 from tests.tui.builders import NOW, broker, partition, topic

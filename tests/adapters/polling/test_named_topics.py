@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.connections.link import VersionRange
-from ktui._adapters.polling.named_topics import NamedTopicsPoller
-from ktui._adapters.polling.scope import Scope
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.link import VersionRange
+from ktui.adapters.polling.named_topics import NamedTopicsPoller
+from ktui.adapters.polling.scope import Scope
 from tests.adapters.client.connections.scripted_link import Sent
 from tests.adapters.client.requests.metadata.responses import metadata_response, topic
 from tests.adapters.polling.poll_states import state

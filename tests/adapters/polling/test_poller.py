@@ -2,12 +2,12 @@ from __future__ import annotations
 
 import asyncio
 
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.client.connections.gate.gate import gate_of
-from ktui._adapters.client.connections.lane import Lane
-from ktui._adapters.client.connections.pool import BrokerPool
-from ktui._adapters.common.errors import ConnectError, ConnectStep, NoResponseError
-from ktui._adapters.polling.poller import Poller, PollState, next_poll_time
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.connections.gate.gate import gate_of
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.common.errors import ConnectError, ConnectStep, NoResponseError
+from ktui.adapters.polling.poller import Poller, PollState, next_poll_time
 from tests.adapters.polling.poll_states import state
 from tests.support.patience import PATIENCE_S
 

@@ -4,8 +4,8 @@ import random
 
 import pytest
 
-from ktui._adapters.client.connections.gate.budget import BURST_WINDOW_S
-from ktui._adapters.polling.poller import TrafficLimiter
+from ktui.adapters.client.connections.gate.budget import BURST_WINDOW_S
+from ktui.adapters.polling.poller import TrafficLimiter
 
 
 class Clock:

@@ -5,12 +5,12 @@ from pathlib import Path
 
 import pytest
 
-from ktui._adapters.client.connections.link import VersionRange
-from ktui._adapters.client.requests.api_versions import ApiVersions, detect_mode
-from ktui._adapters.cluster.compatible import KAFKA_COMPATIBLE
-from ktui._adapters.cluster.model import Mode
-from ktui._adapters.polling.proxied_release import infer_broker_release
-from ktui._adapters.polling.releases import infer_release, metadata_version_text
+from ktui.adapters.client.connections.link import VersionRange
+from ktui.adapters.client.requests.api_versions import ApiVersions, detect_mode
+from ktui.adapters.cluster.compatible import KAFKA_COMPATIBLE
+from ktui.adapters.cluster.model import Mode
+from ktui.adapters.polling.proxied_release import infer_broker_release
+from ktui.adapters.polling.releases import infer_release, metadata_version_text
 
 TABLE = json.loads(Path(__file__).with_name("api_ranges.json").read_text())
 NODES = [(release, kind) for release, kinds in TABLE.items() for kind in kinds]

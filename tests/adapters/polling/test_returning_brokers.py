@@ -5,16 +5,16 @@ from typing import cast
 
 import pytest
 
-from ktui._adapters.authentication.security import PLAINTEXT
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.client.connections.pool import BrokerPool
-from ktui._adapters.client.requests.describe_cluster import ClusterDescription, DescribedBroker
-from ktui._adapters.client.requests.log_dirs import LogDirs
-from ktui._adapters.cluster.model import Mode
-from ktui._adapters.common.errors import ConnectError, ConnectStep
-from ktui._adapters.live import poll_source as module
-from ktui._adapters.live.poll_source import PollSource
-from ktui._adapters.polling import brokers, mode_and_log_dirs
+from ktui.adapters.authentication.security import PLAINTEXT
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.requests.describe_cluster import ClusterDescription, DescribedBroker
+from ktui.adapters.client.requests.log_dirs import LogDirs
+from ktui.adapters.cluster.model import Mode
+from ktui.adapters.common.errors import ConnectError, ConnectStep
+from ktui.adapters.live import poll_source as module
+from ktui.adapters.live.poll_source import PollSource
+from ktui.adapters.polling import brokers, mode_and_log_dirs
 from tests.adapters.polling.poll_states import EmittedEvents, NowherePool
 
 

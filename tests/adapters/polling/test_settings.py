@@ -7,21 +7,21 @@ from typing import Any
 
 import pytest
 
-from ktui._adapters.client.connections.lane import Lane
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.client.protocol.topic_settings import TOPIC_NAMES, topic_settings
-from ktui._adapters.client.requests.topic_settings import TopicSettingsResponse
-from ktui._adapters.cluster.events import SettingsChanged
-from ktui._adapters.cluster.model import Mode
-from ktui._adapters.cluster.topics import TopicSettings
-from ktui._adapters.common.errors import (
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.protocol.topic_settings import TOPIC_NAMES, topic_settings
+from ktui.adapters.client.requests.topic_settings import TopicSettingsResponse
+from ktui.adapters.cluster.events import SettingsChanged
+from ktui.adapters.cluster.model import Mode
+from ktui.adapters.cluster.topics import TopicSettings
+from ktui.adapters.common.errors import (
     AuthorizationError,
     NoResponseError,
     RequestError,
     RequestWithheldError,
 )
-from ktui._adapters.polling import settings as module
-from ktui._adapters.polling.settings import BATCH, MAX_IN_FLIGHT, ZOOKEEPER_BATCH, SettingsPoller
+from ktui.adapters.polling import settings as module
+from ktui.adapters.polling.settings import BATCH, MAX_IN_FLIGHT, ZOOKEEPER_BATCH, SettingsPoller
 from tests.adapters.polling.poll_states import UnconnectedLink, state
 
 

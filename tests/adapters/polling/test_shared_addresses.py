@@ -6,12 +6,12 @@ from unittest.mock import AsyncMock
 
 import pytest
 
-from ktui._adapters.client import wrong_addresses
-from ktui._adapters.client.protocol.error_codes import ErrorCode, error_for_code
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.errors import NoResponseError
-from ktui._adapters.polling import shared_addresses
-from ktui._adapters.polling.shared_addresses import SharedAddressPoller
+from ktui.adapters.client import wrong_addresses
+from ktui.adapters.client.protocol.error_codes import ErrorCode, error_for_code
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import NoResponseError
+from ktui.adapters.polling import shared_addresses
+from ktui.adapters.polling.shared_addresses import SharedAddressPoller
 from tests.adapters.polling.poll_states import state
 
 UNIQUE = {broker: Address("host", 9090 + broker) for broker in (1, 2, 3)}

@@ -11,19 +11,19 @@ from unittest.mock import AsyncMock, Mock
 
 import pytest
 
-from ktui._adapters.client.confirmation.model import BrokerView, Confirmation
-from ktui._adapters.client.connections.lane import Lane
-from ktui._adapters.client.connections.pool import BrokerPool
-from ktui._adapters.cluster.events import TopicState
-from ktui._adapters.cluster.model import CUT_OFF_FAULT, BrokerState, ClusterSnapshot, Mode, ReadFailure
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.errors import NoResponseError
-from ktui._adapters.live.problem_detector import ProblemDetector
-from ktui._adapters.polling import missed_updates, stale_views
-from ktui._adapters.polling.brokers import PROBE_TIMEOUT_S
-from ktui._adapters.polling.cut_off import CutOffPoller
-from ktui._adapters.polling.stale_views import StaleViewPoller
-from ktui._adapters.problems.model import SuggestedAction
+from ktui.adapters.client.confirmation.model import BrokerView, Confirmation
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.cluster.events import TopicState
+from ktui.adapters.cluster.model import CUT_OFF_FAULT, BrokerState, ClusterSnapshot, Mode, ReadFailure
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import NoResponseError
+from ktui.adapters.live.problem_detector import ProblemDetector
+from ktui.adapters.polling import missed_updates, stale_views
+from ktui.adapters.polling.brokers import PROBE_TIMEOUT_S
+from ktui.adapters.polling.cut_off import CutOffPoller
+from ktui.adapters.polling.stale_views import StaleViewPoller
+from ktui.adapters.problems.model import SuggestedAction
 from tests.adapters.polling.poll_states import NowherePool, state
 from tests.support.broker_faults import cluster, counted
 from tests.tui.builders import NOW, partition, topic

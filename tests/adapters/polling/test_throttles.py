@@ -5,14 +5,14 @@ from dataclasses import replace
 
 import pytest
 
-from ktui._adapters.client.requests.config_values import ConfigSource, ConfigValue
-from ktui._adapters.cluster.model import THROTTLE
-from ktui._adapters.common.errors import AuthorizationError, NoResponseError, RequestError
-from ktui._adapters.polling import throttles
-from ktui._adapters.polling.log_coverage import LogState
-from ktui._adapters.polling.mode_and_log_dirs import ReassignmentsPoller
-from ktui._adapters.polling.poller import PollState
-from ktui._adapters.polling.throttles import LEFTOVER_THROTTLE_MESSAGE, THROTTLE_CONFIGS, ThrottlesPoller
+from ktui.adapters.client.requests.config_values import ConfigSource, ConfigValue
+from ktui.adapters.cluster.model import THROTTLE
+from ktui.adapters.common.errors import AuthorizationError, NoResponseError, RequestError
+from ktui.adapters.polling import throttles
+from ktui.adapters.polling.log_coverage import LogState
+from ktui.adapters.polling.mode_and_log_dirs import ReassignmentsPoller
+from ktui.adapters.polling.poller import PollState
+from ktui.adapters.polling.throttles import LEFTOVER_THROTTLE_MESSAGE, THROTTLE_CONFIGS, ThrottlesPoller
 from tests.adapters.polling.poll_states import EmittedEvents, state
 from tests.tui.builders import kraft, topic
 

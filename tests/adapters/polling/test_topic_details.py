@@ -4,17 +4,17 @@ from typing import Any
 
 import pytest
 
-from ktui._adapters.client.client import KafkaClient
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.requests.config_values import ConfigSource, ConfigValue
-from ktui._adapters.client.requests.topic_partitions import ElrPartition
-from ktui._adapters.cluster.partitions import Partition
-from ktui._adapters.cluster.topics import Topic
-from ktui._adapters.common.errors import AuthorizationError, NoResponseError, NotSupportedError
-from ktui._adapters.polling import topic_details
-from ktui._adapters.polling.topic_details import TopicDetails, fetch_topic_details
-from ktui._compat.retired.cluster import build_table
+from ktui.adapters.client.client import KafkaClient
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.requests.config_values import ConfigSource, ConfigValue
+from ktui.adapters.client.requests.topic_partitions import ElrPartition
+from ktui.adapters.cluster.partitions import Partition
+from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.common.errors import AuthorizationError, NoResponseError, NotSupportedError
+from ktui.adapters.polling import topic_details
+from ktui.adapters.polling.topic_details import TopicDetails, fetch_topic_details
 from tests.adapters.client.fake_cluster import FakeCluster
+from tests.support.clusters.tables import build_table
 
 LEADERS = (1, 2, 1, -1)
 TOPIC = Topic(

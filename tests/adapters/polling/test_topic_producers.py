@@ -9,18 +9,18 @@ from typing import Any
 
 import pytest
 
-from ktui._adapters.client.connections.lane import Lane
-from ktui._adapters.client.connections.link import Link, VersionRange
-from ktui._adapters.cluster.partitions import Partition
-from ktui._adapters.cluster.topics import Topic
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.errors import AuthorizationError, NoResponseError, NotSupportedError
-from ktui._adapters.polling.topic_producers import fetch_topic_producers
-from ktui._adapters.polling.transaction_markers import has_recent_markers
-from ktui._adapters.transactions.verdict import TransactionStatus
-from ktui._compat.retired.cluster import build_table
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.connections.link import Link, VersionRange
+from ktui.adapters.cluster.partitions import Partition
+from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import AuthorizationError, NoResponseError, NotSupportedError
+from ktui.adapters.polling.topic_producers import fetch_topic_producers
+from ktui.adapters.polling.transaction_markers import has_recent_markers
+from ktui.adapters.transactions.verdict import TransactionStatus
 from tests.adapters.client.connections.scripted_link import ScriptedLink, response
 from tests.adapters.client.fake_cluster import KnownBrokers
+from tests.support.clusters.tables import build_table
 
 DESCRIBE_PRODUCERS, DESCRIBE_TRANSACTIONS, LIST_TRANSACTIONS = 61, 65, 66
 TOPIC = Topic(

@@ -7,9 +7,9 @@ from collections.abc import Collection
 
 import pytest
 
-from ktui._adapters.client.requests.metadata.request import RawMetadata
-from ktui._adapters.cluster.events import TopicsReplaced
-from ktui._adapters.polling.topics import TopicsPoller
+from ktui.adapters.client.requests.metadata.request import RawMetadata
+from ktui.adapters.cluster.events import TopicsReplaced
+from ktui.adapters.polling.topics import TopicsPoller
 from tests.adapters.client.requests.metadata.responses import metadata_response, topic
 from tests.adapters.polling.poll_states import state
 
@@ -38,7 +38,7 @@ async def test_topic_poller_can_publish_topic_names_in_batches_while_it_parses_m
 
 
 async def test_processing_many_topics_yields_to_other_tasks(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("ktui._adapters.polling.topics.UPDATE_BATCH_SIZE", 50)
+    monkeypatch.setattr("ktui.adapters.polling.topics.UPDATE_BATCH_SIZE", 50)
     turns, order = asyncio.Event(), list[str]()
 
     async def other() -> None:

@@ -6,13 +6,13 @@ import asyncio
 
 import pytest
 
-from ktui._adapters.client.connections.endpoint import Endpoint
-from ktui._adapters.client.connections.lane import Lane
-from ktui._adapters.client.connections.pool import BrokerPool
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.concurrency import in_background
-from ktui._adapters.polling.poller import Poller
-from ktui._adapters.polling.topics_first import TopicsFirst
+from ktui.adapters.client.connections.endpoint import Endpoint
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.concurrency import in_background
+from ktui.adapters.polling.poller import Poller
+from ktui.adapters.polling.topics_first import TopicsFirst
 from tests.adapters.polling.poll_states import state
 from tests.support.patience import PATIENCE_S
 

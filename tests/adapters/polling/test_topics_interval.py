@@ -2,7 +2,7 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._adapters.polling.topics import TopicsPoller
+from ktui.adapters.polling.topics import TopicsPoller
 from tests.adapters.polling.poll_states import state
 
 

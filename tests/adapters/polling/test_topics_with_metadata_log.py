@@ -6,16 +6,16 @@ from typing import cast
 
 import pytest
 
-from ktui._adapters.authentication.security import PLAINTEXT
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.client.connections.pool import BrokerPool
-from ktui._adapters.client.requests.metadata.request import RawMetadata
-from ktui._adapters.cluster.events import SourceName, SourceState, TopicsReplaced
-from ktui._adapters.common.errors import NoResponseError
-from ktui._adapters.live.poll_source import PollSource
-from ktui._adapters.live.reducer import TimelineReducer
-from ktui._adapters.polling import topics as module
-from ktui._adapters.polling.log_coverage import LogState
+from ktui.adapters.authentication.security import PLAINTEXT
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.requests.metadata.request import RawMetadata
+from ktui.adapters.cluster.events import SourceName, SourceState, TopicsReplaced
+from ktui.adapters.common.errors import NoResponseError
+from ktui.adapters.live.poll_source import PollSource
+from ktui.adapters.live.reducer import TimelineReducer
+from ktui.adapters.polling import topics as module
+from ktui.adapters.polling.log_coverage import LogState
 from tests.adapters.client.requests.metadata.responses import metadata_response, topic
 from tests.adapters.cluster.clusters import stamp, state
 from tests.adapters.polling.poll_states import NowherePool

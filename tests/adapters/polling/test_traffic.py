@@ -15,10 +15,10 @@ from kio.schema.types import BrokerId
 from kio.serial import entity_writer
 from kio.static.primitive import i32, i32Timedelta
 
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.client.connections.gate.budget import BURST_WINDOW_S
-from ktui._adapters.client.connections.pool import BrokerPool
-from ktui._adapters.live.poll_source import PollSource
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.connections.gate.budget import BURST_WINDOW_S
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.live.poll_source import PollSource
 from tests.adapters.client.connections.stub import ReceivedRequest, Stub, running
 from tests.adapters.client.requests.metadata.responses import metadata_response, topic
 from tests.adapters.polling.poll_states import EmittedEvents

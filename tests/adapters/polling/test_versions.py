@@ -5,12 +5,12 @@ from unittest.mock import Mock
 
 import pytest
 
-from ktui._adapters.client.requests.api_versions import ApiVersions
-from ktui._adapters.cluster.events import ClusterIdentified
-from ktui._adapters.cluster.model import Mode
-from ktui._adapters.common.errors import ConnectError, ConnectStep
-from ktui._adapters.polling import mode_and_log_dirs
-from ktui._adapters.polling.mode_and_log_dirs import ModePoller
+from ktui.adapters.client.requests.api_versions import ApiVersions
+from ktui.adapters.cluster.events import ClusterIdentified
+from ktui.adapters.cluster.model import Mode
+from ktui.adapters.common.errors import ConnectError, ConnectStep
+from ktui.adapters.polling import mode_and_log_dirs
+from ktui.adapters.polling.mode_and_log_dirs import ModePoller
 from tests.adapters.polling.poll_states import UnconnectedLink, state
 from tests.tui.builders import broker, kraft, partition, topic
 

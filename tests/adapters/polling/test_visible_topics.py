@@ -4,14 +4,14 @@ from collections.abc import Sequence
 
 import pytest
 
-from ktui._adapters.client.requests.metadata import missing
-from ktui._adapters.client.requests.metadata.request import RawMetadata
-from ktui._adapters.cluster.events import ClusterEvent, TopicsReplaced
-from ktui._adapters.cluster.topics import TopicMap
-from ktui._adapters.common.errors import NoResponseError
-from ktui._adapters.live.reducer import TimelineReducer
-from ktui._adapters.polling import topics as module
-from ktui._adapters.polling.topics import TopicsPoller, VisibleTopicsPoller
+from ktui.adapters.client.requests.metadata import missing
+from ktui.adapters.client.requests.metadata.request import RawMetadata
+from ktui.adapters.cluster.events import ClusterEvent, TopicsReplaced
+from ktui.adapters.cluster.topics import TopicMap
+from ktui.adapters.common.errors import NoResponseError
+from ktui.adapters.live.reducer import TimelineReducer
+from ktui.adapters.polling import topics as module
+from ktui.adapters.polling.topics import TopicsPoller, VisibleTopicsPoller
 from tests.adapters.client.requests.metadata.responses import T, metadata_response, topic
 from tests.adapters.polling.poll_states import EmittedEvents, state
 

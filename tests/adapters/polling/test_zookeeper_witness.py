@@ -8,11 +8,11 @@ from unittest.mock import AsyncMock, Mock
 
 import pytest
 
-from ktui._adapters.client.connections.blocking.persistence import MARKER, has_persistent_state
-from ktui._adapters.client.connections.blocking.policy import Reach, Role
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.cluster.events import SourceName, SourceState, Stamp
-from ktui._adapters.cluster.model import (
+from ktui.adapters.client.connections.blocking.persistence import MARKER, has_persistent_state
+from ktui.adapters.client.connections.blocking.policy import Reach, Role
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.cluster.events import SourceName, SourceState, Stamp
+from ktui.adapters.cluster.model import (
     NO_ZOOKEEPER,
     VERSIONS,
     ZOOKEEPER_ROUTE,
@@ -20,21 +20,21 @@ from ktui._adapters.cluster.model import (
     Mode,
     ReadFailure,
 )
-from ktui._adapters.common.errors import FailureKind, NoResponseError, RequestWithheldError
-from ktui._adapters.groups.snapshot import EMPTY_GROUPS
-from ktui._adapters.live.problem_detector import ProblemDetector
-from ktui._adapters.live.snapshot_reducer import SnapshotReducer
-from ktui._adapters.polling import zookeeper_witness
-from ktui._adapters.polling.scope import WHOLE_CLUSTER
-from ktui._adapters.polling.zookeeper_witness import ZooKeeperWitnessPoller
-from ktui._adapters.problems.recovery import recovery_steps
-from ktui._adapters.zookeeper.connection.ensemble import parse_ensemble
-from ktui._adapters.zookeeper.connection.server_status import NO_QUORUM, ServerStatus
-from ktui._adapters.zookeeper.source import ZooKeeperSource
-from ktui._tui.cli.cluster.status_check import StatusReport
-from ktui._tui.cli.printing import print_read_failures
-from ktui._tui.problems.outage import summarize_outage
-from ktui._tui.text.times import TimeFormatter
+from ktui.adapters.common.errors import FailureKind, NoResponseError, RequestWithheldError
+from ktui.adapters.groups.snapshot import EMPTY_GROUPS
+from ktui.adapters.live.problem_detector import ProblemDetector
+from ktui.adapters.live.snapshot_reducer import SnapshotReducer
+from ktui.adapters.polling import zookeeper_witness
+from ktui.adapters.polling.scope import WHOLE_CLUSTER
+from ktui.adapters.polling.zookeeper_witness import ZooKeeperWitnessPoller
+from ktui.adapters.problems.recovery import recovery_steps
+from ktui.adapters.zookeeper.connection.ensemble import parse_ensemble
+from ktui.adapters.zookeeper.connection.server_status import NO_QUORUM, ServerStatus
+from ktui.adapters.zookeeper.source import ZooKeeperSource
+from ktui.tui.cli.cluster.status_check import StatusReport
+from ktui.tui.cli.printing import print_read_failures
+from ktui.tui.problems.outage import summarize_outage
+from ktui.tui.text.times import TimeFormatter
 from tests.adapters.polling.poll_states import state
 from tests.tui.builders import NOW, kraft, topic
 

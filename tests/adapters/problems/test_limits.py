@@ -4,13 +4,13 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.cluster.model import BrokerState
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.live.connect import make_cluster
-from ktui._adapters.live.problem_detector import ProblemDetector
-from ktui._adapters.problems.limits import ProblemLimits
-from ktui._adapters.problems.model import Problem, ProblemKind, ProblemSubject, Severity
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.cluster.model import BrokerState
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.live.connect import make_cluster
+from ktui.adapters.live.problem_detector import ProblemDetector
+from ktui.adapters.problems.limits import ProblemLimits
+from ktui.adapters.problems.model import Problem, ProblemKind, ProblemSubject, Severity
 from tests.tui.builders import NOW, broker, kraft, partition, topic
 
 HOUR = 3_600.0

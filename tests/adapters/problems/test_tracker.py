@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from ktui._adapters.problems.model import Problem, ProblemImpact, ProblemKind, ProblemSubject, Severity
-from ktui._adapters.problems.tracker import NOT_CHECKED, ProblemTracker, link_causes
+from ktui.adapters.problems.model import Problem, ProblemImpact, ProblemKind, ProblemSubject, Severity
+from ktui.adapters.problems.tracker import NOT_CHECKED, ProblemTracker, link_causes
 
 BROKER = Problem(ProblemKind.BROKER_MISSING, ProblemSubject(broker=3), Severity.AMBER, 50.0)
 STUCK = Problem(

@@ -8,7 +8,7 @@ from math import ceil, exp
 from random import Random
 from typing import Final
 
-from ktui._adapters.rates.snapshot import RatesSnapshot
+from ktui.adapters.rates.snapshot import RatesSnapshot
 from tests.adapters.rates.samples import EPOCH, Cluster, topic
 
 MIX: Final = ["random"] * 24 + ["wandering"] * 12 + ["clumps"] * 6 + ["on/off"] * 6 + ["batch"] * 12

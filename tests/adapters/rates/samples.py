@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Final
 
-from ktui._adapters.cluster.topics import Topic
-from ktui._adapters.rates.snapshot import RatesSnapshot
-from ktui._adapters.rates.store import RateStore, Tick
-from ktui._adapters.rates.tracker import TopicRateTracker
-from ktui._compat.retired.cluster import build_table
+from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.rates.snapshot import RatesSnapshot
+from ktui.adapters.rates.store import RateStore, Tick
+from ktui.adapters.rates.tracker import TopicRateTracker
 from tests.adapters.cluster.clusters import partition
+from tests.support.clusters.tables import build_table
 
 EPOCH: Final = 1_700_000_000.0
 CLOCK: Final = 1000.0

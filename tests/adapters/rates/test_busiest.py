@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._adapters.rates.busiest import RECENT_S, busiest_topics
-from ktui._tui.lists.slices import run_steps_sync
+from ktui.adapters.rates.busiest import RECENT_S, busiest_topics
+from ktui.tui.lists.slices import run_steps_sync
 from tests.adapters.rates.samples import Cluster, topic
 
 

@@ -7,13 +7,13 @@ from random import Random
 
 import pytest
 
-from ktui._adapters.rates import changes
-from ktui._adapters.rates.change_rule import find_change
-from ktui._adapters.rates.changes import ChangeFinder
-from ktui._adapters.rates.periods import Period
-from ktui._adapters.rates.snapshot import RatesSnapshot
-from ktui._adapters.rates.tracker import TopicRateTracker
-from ktui._tui.lists.slices import run_steps_sync
+from ktui.adapters.rates import changes
+from ktui.adapters.rates.change_rule import find_change
+from ktui.adapters.rates.changes import ChangeFinder
+from ktui.adapters.rates.periods import Period
+from ktui.adapters.rates.snapshot import RatesSnapshot
+from ktui.adapters.rates.tracker import TopicRateTracker
+from ktui.tui.lists.slices import run_steps_sync
 from tests.adapters.rates.arrivals import arrivals, mixed_topics, watch
 from tests.adapters.rates.samples import EPOCH, Cluster, topic
 

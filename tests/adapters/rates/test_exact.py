@@ -4,9 +4,9 @@ import time
 
 import pytest
 
-from ktui._adapters.rates.exact import MAX_AGE_S, BrokerCounters, ExactRates
-from ktui._adapters.rates.keys import CLUSTER, RateMethod
-from ktui._adapters.rates.meter import TrafficMeter
+from ktui.adapters.rates.exact import MAX_AGE_S, BrokerCounters, ExactRates
+from ktui.adapters.rates.keys import CLUSTER, RateMethod
+from ktui.adapters.rates.meter import TrafficMeter
 from tests.adapters.rates.samples import Cluster, topic
 
 

@@ -3,7 +3,7 @@ from __future__ import annotations
 from array import array
 from math import nan
 
-from ktui._adapters.rates.frames import TIERS, FrameHistory, HistoryTier, RateFrame, tier_limits
+from ktui.adapters.rates.frames import TIERS, FrameHistory, HistoryTier, RateFrame, tier_limits
 
 FULL = tuple(tier.count for tier in TIERS)
 EMPTY = array("f")

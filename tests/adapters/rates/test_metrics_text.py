@@ -4,8 +4,8 @@ import json
 
 import pytest
 
-from ktui._adapters.rates.exact import BrokerCounters
-from ktui._adapters.rates.metrics_text import jolokia_request, parse_jolokia, parse_prometheus
+from ktui.adapters.rates.exact import BrokerCounters
+from ktui.adapters.rates.metrics_text import jolokia_request, parse_jolokia, parse_prometheus
 from tests.adapters.rates.sample_metrics import STRIMZI
 
 PLAIN = """\

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._adapters.rates.keys import CLUSTER
-from ktui._adapters.rates.store import RateStore, Tick
+from ktui.adapters.rates.keys import CLUSTER
+from ktui.adapters.rates.store import RateStore, Tick
 
 
 @pytest.mark.parametrize(("brokers", "rate"), [({1: True, 2: None}, 0), ({1: None, 2: None}, None)])

@@ -6,8 +6,8 @@ from collections.abc import Mapping
 
 import pytest
 
-from ktui._adapters.rates.record_sizes import RecordSizes
-from ktui._adapters.rates.tracker import TopicRateTracker
+from ktui.adapters.rates.record_sizes import RecordSizes
+from ktui.adapters.rates.tracker import TopicRateTracker
 from tests.adapters.rates.samples import topic
 
 

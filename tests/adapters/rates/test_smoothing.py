@@ -2,7 +2,7 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._adapters.rates.smoothing import SmoothedRate
+from ktui.adapters.rates.smoothing import SmoothedRate
 
 
 def shown(*rates: float) -> SmoothedRate:

@@ -10,9 +10,9 @@ from random import Random
 
 import pytest
 
-from ktui._adapters.rates.keys import CLUSTER
-from ktui._adapters.rates.long_means import bytes_per_day, has_traffic_left_window, partition_share
-from ktui._adapters.rates.snapshot import RatesSnapshot
+from ktui.adapters.rates.keys import CLUSTER
+from ktui.adapters.rates.long_means import bytes_per_day, has_traffic_left_window, partition_share
+from ktui.adapters.rates.snapshot import RatesSnapshot
 from tests.adapters.rates.samples import Cluster, topic
 from tests.support.production.catalogue import AUDIT, CUSTOMERS, ORDERS, PAYMENTS, PUSH, TopicSpec
 from tests.support.production.traffic import arrivals, end_offsets

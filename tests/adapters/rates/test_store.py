@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._adapters.rates.keys import CLUSTER, BytesRate, RateMethod
-from ktui._lower_bound import LowerBound
+from ktui.adapters.rates.keys import CLUSTER, BytesRate, RateMethod
+from ktui.lower_bound import LowerBound
 from tests.adapters.rates.samples import CLOCK, EPOCH, Cluster, topic
 
 

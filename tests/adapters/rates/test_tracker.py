@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from math import inf, isnan
 
-from ktui._adapters.rates.tracker import NEVER, TopicRateTracker
+from ktui.adapters.rates.tracker import NEVER, TopicRateTracker
 from tests.adapters.rates.samples import topic
 
 OTHER_ID = b"2" * 16

@@ -6,7 +6,7 @@ import zlib
 from collections.abc import Iterator
 from pathlib import Path
 
-from ktui._adapters.recordings import frames
+from ktui.adapters.recordings import frames
 
 
 def payloads(path: Path) -> Iterator[tuple[frames.FrameHeader, bytes]]:

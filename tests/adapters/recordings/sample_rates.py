@@ -5,8 +5,8 @@ from __future__ import annotations
 from array import array
 from typing import Any
 
-from ktui._adapters.rates.series import SeriesSnapshot
-from ktui._adapters.rates.snapshot import RatesSnapshot
+from ktui.adapters.rates.series import SeriesSnapshot
+from ktui.adapters.rates.snapshot import RatesSnapshot
 
 
 def bits(values: array[float]) -> bytes:

@@ -9,7 +9,7 @@ from enum import Enum
 from itertools import count
 from typing import Any, Union, get_args, get_origin, get_type_hints
 
-from ktui._adapters.common.errors import FailureKind
+from ktui.adapters.common.errors import FailureKind
 from tests.adapters.cluster.clusters import table
 
 _numbers = count(1)

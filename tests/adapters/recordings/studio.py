@@ -5,12 +5,12 @@ from __future__ import annotations
 from pathlib import Path
 from typing import Any
 
-from ktui._adapters.cluster.events import ClusterEvent
-from ktui._adapters.live.reducer import TimelineReducer
-from ktui._adapters.rates.snapshot import RatesSnapshot
-from ktui._adapters.recordings.documents import SourceHealth
-from ktui._adapters.recordings.recorder import Recorder
-from ktui._adapters.recordings.writer import RecordingFile, RecordingStore
+from ktui.adapters.cluster.events import ClusterEvent
+from ktui.adapters.live.reducer import TimelineReducer
+from ktui.adapters.rates.snapshot import RatesSnapshot
+from ktui.adapters.recordings.documents import SourceHealth
+from ktui.adapters.recordings.recorder import Recorder
+from ktui.adapters.recordings.writer import RecordingFile, RecordingStore
 from tests.adapters.cluster.histories import BEGAN, history, snapshot_content
 from tests.adapters.rates.samples import Cluster, topic
 

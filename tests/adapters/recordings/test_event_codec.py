@@ -7,14 +7,14 @@ from typing import get_args
 
 import pytest
 
-from ktui._adapters.cluster.events import SENSITIVE, ClusterEvent, ConfigsChanged, TopicsReplaced, TopicState
-from ktui._adapters.cluster.partitions import partitions
-from ktui._adapters.common.errors import ProtocolError
-from ktui._adapters.recordings.event_codec import decode_event, encode_event
-from ktui._adapters.recordings.json_codec import codec_for, to_plain
-from ktui._adapters.recordings.payload import Blobs, pack_payload, unpack_payload
-from ktui._adapters.recordings.stored_names import EVENT_CLASSES
-from ktui._adapters.recordings.tables import from_portable, to_portable
+from ktui.adapters.cluster.events import SENSITIVE, ClusterEvent, ConfigsChanged, TopicsReplaced, TopicState
+from ktui.adapters.cluster.partitions import partitions
+from ktui.adapters.common.errors import ProtocolError
+from ktui.adapters.recordings.event_codec import decode_event, encode_event
+from ktui.adapters.recordings.json_codec import codec_for, to_plain
+from ktui.adapters.recordings.payload import Blobs, pack_payload, unpack_payload
+from ktui.adapters.recordings.stored_names import EVENT_CLASSES
+from ktui.adapters.recordings.tables import from_portable, to_portable
 from tests.adapters.cluster.clusters import partition, stamp, state, table
 from tests.adapters.recordings.samples import bare, filled
 

@@ -5,9 +5,9 @@ from __future__ import annotations
 import json
 from pathlib import Path
 
-from ktui._adapters.cluster.partitions import partitions
-from ktui._adapters.recordings.player import Player
-from ktui._adapters.recordings.recording import Recording
+from ktui.adapters.cluster.partitions import partitions
+from ktui.adapters.recordings.player import Player
+from ktui.adapters.recordings.recording import Recording
 from tests.adapters.recordings.described import described
 from tests.adapters.recordings.first_release import FIRST_RELEASE
 

@@ -6,15 +6,15 @@ from typing import Any
 
 import pytest
 
-from ktui._adapters.cluster.model import BrokerState, ClusterSnapshot, Mode
-from ktui._adapters.cluster.partitions import partitions
-from ktui._adapters.common.errors import AdapterError, ConfigError
-from ktui._adapters.metadata_log.decoding.reader import iter_log_batches
-from ktui._adapters.metadata_log.image import MetadataImage
-from ktui._adapters.recordings.documents import ChapterState, DataLossStep
-from ktui._adapters.recordings.metadata_tape import MetadataLogTape
-from ktui._adapters.recordings.player import Player
-from ktui._adapters.timeline.kinds import EventKind
+from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, Mode
+from ktui.adapters.cluster.partitions import partitions
+from ktui.adapters.common.errors import AdapterError, ConfigError
+from ktui.adapters.metadata_log.decoding.reader import iter_log_batches
+from ktui.adapters.metadata_log.image import MetadataImage
+from ktui.adapters.recordings.documents import ChapterState, DataLossStep
+from ktui.adapters.recordings.metadata_tape import MetadataLogTape
+from ktui.adapters.recordings.player import Player
+from ktui.adapters.timeline.kinds import EventKind
 from tests.adapters.metadata_log.record_builders import broker, change, partition, topic
 from tests.adapters.metadata_log.reference_log import Record, batch_bytes, batch_of, leader_change
 from tests.support.sweeps import sweep

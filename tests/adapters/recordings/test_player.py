@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 
-from ktui._adapters.cluster.events import (
+from ktui.adapters.cluster.events import (
     BrokersChanged,
     Gap,
     PartitionsChanged,
@@ -13,12 +13,12 @@ from ktui._adapters.cluster.events import (
     SourceName,
     Stamp,
 )
-from ktui._adapters.cluster.model import Quorum
-from ktui._adapters.live.reducer import TimelineReducer
-from ktui._adapters.recordings.documents import ChapterState, SourceHealth
-from ktui._adapters.recordings.player import Player, problem_keys
-from ktui._adapters.recordings.recording import Recording
-from ktui._adapters.timeline.event_group import TimelineSnapshot
+from ktui.adapters.cluster.model import Quorum
+from ktui.adapters.live.reducer import TimelineReducer
+from ktui.adapters.recordings.documents import ChapterState, SourceHealth
+from ktui.adapters.recordings.player import Player, problem_keys
+from ktui.adapters.recordings.recording import Recording
+from ktui.adapters.timeline.event_group import TimelineSnapshot
 from tests.adapters.cluster.clusters import broker, partition
 from tests.adapters.cluster.histories import BEGAN, snapshot_content
 from tests.adapters.recordings.sample_rates import comparable_rates
@@ -159,8 +159,8 @@ def test_stepping_back_in_a_replay_restores_the_earlier_rates(
 def test_stepping_back_in_a_replay_finds_the_previous_change_across_a_long_idle_period(
     quiet_cluster: QuietCluster, path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("ktui._adapters.recordings.player.HISTORY_S", 20.0)
-    monkeypatch.setattr("ktui._adapters.recordings.recorder.MAX_CHAPTER_S", 10.0)
+    monkeypatch.setattr("ktui.adapters.recordings.player.HISTORY_S", 20.0)
+    monkeypatch.setattr("ktui.adapters.recordings.recorder.MAX_CHAPTER_S", 10.0)
     quiet_cluster.brokers(1, 2, 3)
     quiet_cluster.wait(5)
     left = quiet_cluster.brokers(1, 3)
@@ -247,8 +247,8 @@ def test_seeking_to_the_end_of_a_long_recording_reads_only_the_last_few_minutes(
     quiet_cluster: QuietCluster, path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     warm_s = 120.0
-    monkeypatch.setattr("ktui._adapters.recordings.player.HISTORY_S", warm_s)
-    monkeypatch.setattr("ktui._adapters.recordings.recorder.MAX_CHAPTER_S", 60.0)
+    monkeypatch.setattr("ktui.adapters.recordings.player.HISTORY_S", warm_s)
+    monkeypatch.setattr("ktui.adapters.recordings.recorder.MAX_CHAPTER_S", 60.0)
     quiet_cluster.brokers(1, 2, 3)
     quiet_cluster.wait(int(4 * warm_s))
     recording = Recording(path)

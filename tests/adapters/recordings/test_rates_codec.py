@@ -4,20 +4,20 @@ import random
 
 import pytest
 
-from ktui._adapters.common.errors import ProtocolError
-from ktui._adapters.rates.exact import BrokerCounters
-from ktui._adapters.rates.keys import CLUSTER
-from ktui._adapters.rates.meter import OwnTraffic
-from ktui._adapters.rates.snapshot import EMPTY_RATES, RatesSnapshot
-from ktui._adapters.recordings.payload import Blobs, pack_payload, unpack_payload
-from ktui._adapters.recordings.rates_codec import (
+from ktui.adapters.common.errors import ProtocolError
+from ktui.adapters.rates.exact import BrokerCounters
+from ktui.adapters.rates.keys import CLUSTER
+from ktui.adapters.rates.meter import OwnTraffic
+from ktui.adapters.rates.snapshot import EMPTY_RATES, RatesSnapshot
+from ktui.adapters.recordings.payload import Blobs, pack_payload, unpack_payload
+from ktui.adapters.recordings.rates_codec import (
     apply_rates_delta,
     decode_rates,
     encode_rates,
     encode_rates_delta,
 )
-from ktui._adapters.recordings.rates_state import RatesState
-from ktui._lower_bound import LowerBound
+from ktui.adapters.recordings.rates_state import RatesState
+from ktui.lower_bound import LowerBound
 from tests.adapters.rates.samples import CLOCK, Cluster, topic
 from tests.adapters.recordings.sample_rates import comparable_rates
 

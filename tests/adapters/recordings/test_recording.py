@@ -11,10 +11,10 @@ from typing import Any
 
 import pytest
 
-from ktui._adapters.cluster.events import ClusterIdentified
-from ktui._adapters.common.errors import ConfigError, WrongClusterError
-from ktui._adapters.live.reducer import TimelineReducer
-from ktui._adapters.recordings.documents import (
+from ktui.adapters.cluster.events import ClusterIdentified
+from ktui.adapters.common.errors import ConfigError, WrongClusterError
+from ktui.adapters.live.reducer import TimelineReducer
+from ktui.adapters.recordings.documents import (
     ChapterState,
     DataLossStep,
     EventsStep,
@@ -23,10 +23,10 @@ from ktui._adapters.recordings.documents import (
     SourceHealth,
     Step,
 )
-from ktui._adapters.recordings.frames import FILE_HEADER_BYTES, MARKER, VERSION
-from ktui._adapters.recordings.index import build_index
-from ktui._adapters.recordings.recording import Recording
-from ktui._adapters.recordings.writer import RecordingFile
+from ktui.adapters.recordings.frames import FILE_HEADER_BYTES, MARKER, VERSION
+from ktui.adapters.recordings.index import build_index
+from ktui.adapters.recordings.recording import Recording
+from ktui.adapters.recordings.writer import RecordingFile
 from tests.adapters.cluster.clusters import stamp
 from tests.adapters.cluster.histories import snapshot_content
 from tests.adapters.recordings.sample_rates import comparable_rates
@@ -118,7 +118,7 @@ def test_recorder_writes_full_snapshots_less_often_if_the_cluster_is_large_or_ra
     path, studio_of, monkeypatch, limits, length_s
 ):
     for name, value in limits.items():
-        monkeypatch.setattr(f"ktui._adapters.recordings.recorder.{name}", value)
+        monkeypatch.setattr(f"ktui.adapters.recordings.recorder.{name}", value)
     studio_of(path).seconds(length_s + 10)
     starts = [chapter.at for chapter in Recording(path).index.chapters]
     assert [end - start for start, end in pairwise(starts)] == [pytest.approx(length_s, abs=2)]
@@ -229,7 +229,7 @@ def write_recording(path: Path, seconds: int = 5) -> bytes:
 def test_recording_with_a_newer_format_version_is_rejected(
     path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("ktui._adapters.recordings.frames.VERSION", VERSION + 1)
+    monkeypatch.setattr("ktui.adapters.recordings.frames.VERSION", VERSION + 1)
     write_recording(path)
     monkeypatch.undo()
     with pytest.raises(ConfigError, match="uses format 2, but this version of ktui reads format 1"):

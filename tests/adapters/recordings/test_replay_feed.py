@@ -8,13 +8,13 @@ from typing import Any
 
 import pytest
 
-from ktui._adapters.cluster.model import ClusterSnapshot
-from ktui._adapters.common.errors import NoResponseError, ProtocolError
-from ktui._adapters.live.state_publisher import ClusterState
-from ktui._adapters.rates.snapshot import EMPTY_RATES
-from ktui._adapters.recordings.player import Player
-from ktui._adapters.recordings.recording import Recording
-from ktui._adapters.recordings.replay_feed import MAX_SPEED, ReplayFeed
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.common.errors import NoResponseError, ProtocolError
+from ktui.adapters.live.state_publisher import ClusterState
+from ktui.adapters.rates.snapshot import EMPTY_RATES
+from ktui.adapters.recordings.player import Player
+from ktui.adapters.recordings.recording import Recording
+from ktui.adapters.recordings.replay_feed import MAX_SPEED, ReplayFeed
 from tests.adapters.cluster.histories import snapshot_content
 from tests.adapters.recordings.studio import Studio
 from tests.support.patience import PATIENCE_S

@@ -8,12 +8,12 @@ from typing import Any
 
 import pytest
 
-from ktui._adapters.live.state_publisher import StatePublisher
-from ktui._adapters.rates.snapshot import EMPTY_RATES
-from ktui._adapters.rates.store import RateStore
-from ktui._adapters.recordings.recorder import Recorder
-from ktui._adapters.recordings.session import RecordingSession
-from ktui._adapters.recordings.writer import RecordingFile
+from ktui.adapters.live.state_publisher import StatePublisher
+from ktui.adapters.rates.snapshot import EMPTY_RATES
+from ktui.adapters.rates.store import RateStore
+from ktui.adapters.recordings.recorder import Recorder
+from ktui.adapters.recordings.session import RecordingSession
+from ktui.adapters.recordings.writer import RecordingFile
 from tests.support.patience import PATIENCE_S
 
 
@@ -41,13 +41,13 @@ async def test_a_finished_recorder_receives_no_more_updates(
 async def test_recording_stops_after_the_requested_duration_even_if_the_clock_is_set_back(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("ktui._adapters.recordings.session.FRAME_INTERVAL_S", 0.01)
+    monkeypatch.setattr("ktui.adapters.recordings.session.FRAME_INTERVAL_S", 0.01)
     monkeypatch.setattr(time, "time", lambda: 0.0)
     session = fake_session(tmp_path, StatePublisher())
     frames: list[float] = []
     # The session's own clock advances only with its frames, so their number is exact.
     clock = SimpleNamespace(monotonic=lambda: len(frames) * 0.01, time=time.time)
-    monkeypatch.setattr("ktui._adapters.recordings.session.time", clock)
+    monkeypatch.setattr("ktui.adapters.recordings.session.time", clock)
     async with asyncio.timeout(PATIENCE_S):
         await session.record(lambda: frames.append(clock.monotonic()), until=0.025)
     session.finish()

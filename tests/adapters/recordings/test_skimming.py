@@ -8,8 +8,8 @@ from typing import Any
 
 import pytest
 
-from ktui._adapters.live.state_publisher import ClusterState
-from ktui._adapters.recordings.documents import (
+from ktui.adapters.live.state_publisher import ClusterState
+from ktui.adapters.recordings.documents import (
     CatchUpStep,
     ChapterState,
     EventsStep,
@@ -17,11 +17,11 @@ from ktui._adapters.recordings.documents import (
     RatesStep,
     Step,
 )
-from ktui._adapters.recordings.payload import unpack_payload
-from ktui._adapters.recordings.player import Player
-from ktui._adapters.recordings.recording import Recording
-from ktui._adapters.recordings.replay_feed import ReplayFeed
-from ktui._adapters.recordings.skimming import skimmer
+from ktui.adapters.recordings.payload import unpack_payload
+from ktui.adapters.recordings.player import Player
+from ktui.adapters.recordings.recording import Recording
+from ktui.adapters.recordings.replay_feed import ReplayFeed
+from ktui.adapters.recordings.skimming import skimmer
 from tests.adapters.cluster.histories import snapshot_content
 from tests.adapters.recordings.first_release import FIRST_RELEASE
 from tests.adapters.recordings.studio import Studio

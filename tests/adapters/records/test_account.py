@@ -9,24 +9,24 @@ from dataclasses import replace
 
 import pytest
 
-from ktui._adapters.records.decoding.decoder import Decoder
-from ktui._adapters.records.filters.parser import parse_filter
-from ktui._adapters.records.queries.field_syntax import parse_fields
-from ktui._adapters.records.queries.runner import QueryRunner
-from ktui._adapters.records.query_spec import RecordCounts, RecordQuery
-from ktui._adapters.records.reading.context import TailContext
-from ktui._adapters.records.reading.partition_cursor import PartitionCursor
-from ktui._adapters.records.reading.record_buffer import RecordQueue
-from ktui._adapters.records.reading.start import start_tail
-from ktui._adapters.records.record import Record
-from ktui._adapters.records.tail_snapshot import StopReason, TailSnapshot
-from ktui._adapters.records.tail_spec import TailSpec
-from ktui._adapters.records.tail_start import EARLIEST, Offset, Since
-from ktui._tui.cli.records.tail_counts import count_output
-from ktui._tui.cli.records.tail_json import summary_document
-from ktui._tui.cli.records.tail_text import tail_summary
-from ktui._tui.views.tail.lines import counts_line, empty_list_message
-from ktui._widgets.text.cells import plain
+from ktui.adapters.records.decoding.decoder import Decoder
+from ktui.adapters.records.filters.parser import parse_filter
+from ktui.adapters.records.queries.field_syntax import parse_fields
+from ktui.adapters.records.queries.runner import QueryRunner
+from ktui.adapters.records.query_spec import RecordCounts, RecordQuery
+from ktui.adapters.records.reading.context import TailContext
+from ktui.adapters.records.reading.partition_cursor import PartitionCursor
+from ktui.adapters.records.reading.record_buffer import RecordQueue
+from ktui.adapters.records.reading.start import start_tail
+from ktui.adapters.records.record import Record
+from ktui.adapters.records.tail_snapshot import StopReason, TailSnapshot
+from ktui.adapters.records.tail_spec import TailSpec
+from ktui.adapters.records.tail_start import EARLIEST, Offset, Since
+from ktui.tui.cli.records.tail_counts import count_output
+from ktui.tui.cli.records.tail_json import summary_document
+from ktui.tui.cli.records.tail_text import tail_summary
+from ktui.tui.views.tail.lines import counts_line, empty_list_message
+from ktui.widgets.text.cells import plain
 from tests.support.clusters.log_cluster import NOW_MS, FakePartition, LogCluster
 from tests.support.virtual_time import run_virtual
 

@@ -7,10 +7,10 @@ from dataclasses import replace
 
 import pytest
 
-from ktui._adapters.client.doubt import Doubt, Verdict
-from ktui._adapters.common.offset_account import OffsetAccount
-from ktui._adapters.records.query_spec import RecordQuery
-from ktui._adapters.records.tail_snapshot import (
+from ktui.adapters.client.doubt import Doubt, Verdict
+from ktui.adapters.common.offset_account import OffsetAccount
+from ktui.adapters.records.query_spec import RecordQuery
+from ktui.adapters.records.tail_snapshot import (
     PartitionerEvidence,
     PartitionPosition,
     StopReason,
@@ -18,8 +18,8 @@ from ktui._adapters.records.tail_snapshot import (
     TailSnapshot,
     TailState,
 )
-from ktui._adapters.records.tail_spec import TailSpec
-from ktui._adapters.records.tail_start import EARLIEST, LastRecords
+from ktui.adapters.records.tail_spec import TailSpec
+from ktui.adapters.records.tail_start import EARLIEST, LastRecords
 
 SEARCH = TailSpec("t", EARLIEST, follows=False)
 FOLLOW, LAST = replace(SEARCH, follows=True), replace(SEARCH, start=LastRecords(5))

@@ -9,7 +9,7 @@ from itertools import chain
 
 import pytest
 
-from ktui._adapters.records.filters.conditions import (
+from ktui.adapters.records.filters.conditions import (
     AllOf,
     AnyContains,
     AnyMatches,
@@ -18,7 +18,7 @@ from ktui._adapters.records.filters.conditions import (
     InTimeRange,
     Negation,
 )
-from ktui._adapters.records.filters.parser import parse_filter
+from ktui.adapters.records.filters.parser import parse_filter
 from tests.adapters.records.filters.sample_records import NOW, record
 
 VALUE = (

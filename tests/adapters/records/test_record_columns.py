@@ -7,9 +7,9 @@ import random
 
 import pytest
 
-from ktui._adapters.records.lazy_records import LazyRecords
-from ktui._adapters.records.reading.time_order import TimestampMerger
-from ktui._adapters.records.record import Record, TimestampType
+from ktui.adapters.records.lazy_records import LazyRecords
+from ktui.adapters.records.reading.time_order import TimestampMerger
+from ktui.adapters.records.record import Record, TimestampType
 
 KIND = TimestampType.CREATE
 

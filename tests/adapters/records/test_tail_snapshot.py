@@ -1,7 +1,7 @@
 from __future__ import annotations
 
-from ktui._adapters.records.record import Record, TimestampType
-from ktui._adapters.records.tail_snapshot import RecordWindow
+from ktui.adapters.records.record import Record, TimestampType
+from ktui.adapters.records.tail_snapshot import RecordWindow
 
 
 def record(offset: int) -> Record:

@@ -4,9 +4,9 @@ from datetime import timedelta, timezone
 
 import pytest
 
-from ktui._adapters.records.keys import KeyFormat, key_bytes
-from ktui._adapters.records.tail_start import EARLIEST, LATEST, LastRecords, Offset, Since, Start, parse_start
-from ktui._adapters.records.timestamps import parse_record_time_ms
+from ktui.adapters.records.keys import KeyFormat, key_bytes
+from ktui.adapters.records.tail_start import EARLIEST, LATEST, LastRecords, Offset, Since, Start, parse_start
+from ktui.adapters.records.timestamps import parse_record_time_ms
 
 NOW = 1_763_902_800_000
 AN_HOUR_AHEAD = timezone(timedelta(hours=1))

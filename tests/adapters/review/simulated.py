@@ -8,26 +8,26 @@ from dataclasses import dataclass, field, replace
 from types import SimpleNamespace
 from typing import Any, Final, cast
 
-from ktui._adapters.client.batches.record_batch import parse_batches
-from ktui._adapters.client.reader import RecordSet
-from ktui._adapters.client.requests.offsets.wire import EARLIEST_LOCAL, MAX_TIMESTAMP
-from ktui._adapters.client.types import (
+from ktui.adapters.client.batches.record_batch import parse_batches
+from ktui.adapters.client.reader import RecordSet
+from ktui.adapters.client.requests.offsets.wire import EARLIEST_LOCAL, MAX_TIMESTAMP
+from ktui.adapters.client.types import (
     OffsetAndTimestamp,
     OffsetSearch,
     OffsetSpec,
     Timestamps,
     TopicPartition,
 )
-from ktui._adapters.cluster.model import DiskSizes, LogDirUsage
-from ktui._adapters.common.errors import AdapterError, NotSupportedError
-from ktui._adapters.common.steps import run_steps_sync
-from ktui._adapters.review.facts import ClusterFacts, GroupPosition, TopicFacts, Traffic
-from ktui._adapters.review.log_config import parse_log_config
-from ktui._adapters.review.model import DAY_MS, DEFAULT_IDLE_MS, Finding, FindingKind, TopicReview
-from ktui._adapters.review.names import is_managed
-from ktui._adapters.review.offsets import OffsetReader
-from ktui._adapters.review.reviewer import judge_topics
-from ktui._adapters.topic_users.model import TopicUsers
+from ktui.adapters.cluster.model import DiskSizes, LogDirUsage
+from ktui.adapters.common.errors import AdapterError, NotSupportedError
+from ktui.adapters.common.steps import run_steps_sync
+from ktui.adapters.review.facts import ClusterFacts, GroupPosition, TopicFacts, Traffic
+from ktui.adapters.review.log_config import parse_log_config
+from ktui.adapters.review.model import DAY_MS, DEFAULT_IDLE_MS, Finding, FindingKind, TopicReview
+from ktui.adapters.review.names import is_managed
+from ktui.adapters.review.offsets import OffsetReader
+from ktui.adapters.review.reviewer import judge_topics
+from ktui.adapters.topic_users.model import TopicUsers
 from tests.adapters.records.reading.batch_builders import SampleRecord, batch
 from tests.tui.builders import GIB, NOW, topic
 

@@ -6,15 +6,15 @@ from typing import Any, cast
 
 import pytest
 
-from ktui._adapters.client.requests.transactions import Transaction
-from ktui._adapters.common.steps import run_steps_sync
-from ktui._adapters.review import blocking
-from ktui._adapters.review.model import HOUR_MS
-from ktui._adapters.review.reviewer import judge_topics
-from ktui._adapters.transactions.model import PartitionTransaction
-from ktui._adapters.transactions.stable_offsets import HeldRange, OffsetScan
-from ktui._adapters.transactions.verdict import TransactionStatus, TransactionVerdict
-from ktui._tui.text.topic_review import explain
+from ktui.adapters.client.requests.transactions import Transaction
+from ktui.adapters.common.steps import run_steps_sync
+from ktui.adapters.review import blocking
+from ktui.adapters.review.model import HOUR_MS
+from ktui.adapters.review.reviewer import judge_topics
+from ktui.adapters.transactions.model import PartitionTransaction
+from ktui.adapters.transactions.stable_offsets import HeldRange, OffsetScan
+from ktui.adapters.transactions.verdict import TransactionStatus, TransactionVerdict
+from ktui.tui.text.topic_review import explain
 from tests.adapters.review.simulated import Log, Simulated, review_of
 from tests.tui.builders import GIB, NOW
 

@@ -9,18 +9,18 @@ from unittest.mock import AsyncMock, Mock
 
 import pytest
 
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.client.protocol.acl_operation import AclOperation
-from ktui._adapters.common.errors import NoResponseError
-from ktui._adapters.groups import visibility
-from ktui._adapters.groups.history.model import GroupLog
-from ktui._adapters.groups.model import Committed, GroupDescription, GroupListing, GroupType, Member
-from ktui._adapters.groups.reading import GroupReport
-from ktui._adapters.rates.exact import BrokerCounters
-from ktui._adapters.review import consumers
-from ktui._adapters.review.facts import GroupPosition, TopicFacts, Traffic
-from ktui._adapters.review.unused import find_unused
-from ktui._tui.text.topic_review import explain
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.common.errors import NoResponseError
+from ktui.adapters.groups import visibility
+from ktui.adapters.groups.history.model import GroupLog
+from ktui.adapters.groups.model import Committed, GroupDescription, GroupListing, GroupType, Member
+from ktui.adapters.groups.reading import GroupReport
+from ktui.adapters.rates.exact import BrokerCounters
+from ktui.adapters.review import consumers
+from ktui.adapters.review.facts import GroupPosition, TopicFacts, Traffic
+from ktui.adapters.review.unused import find_unused
+from ktui.tui.text.topic_review import explain
 from tests.adapters.changes.groups.sample_commits import NOW, commit
 from tests.adapters.review.simulated import Log, Simulated, review_of
 from tests.tui.builders import small, topic

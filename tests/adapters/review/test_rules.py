@@ -7,15 +7,15 @@ from typing import Final
 
 import pytest
 
-from ktui._adapters.client.requests.offsets.wire import MAX_TIMESTAMP
-from ktui._adapters.client.types import OffsetAndTimestamp, OffsetSpec
-from ktui._adapters.cluster.model import DiskSizes
-from ktui._adapters.common.errors import AdapterError, AuthorizationError, NoResponseError
-from ktui._adapters.common.shell_words import join_ktui_args
-from ktui._adapters.review.facts import GroupPosition, TopicFacts, Traffic
-from ktui._adapters.review.model import DAY_MS, HOUR_MS, MINUTE_MS, FindingKind, reclaimable_bytes
-from ktui._adapters.topic_users.model import Role, TopicUser, TopicUsers, UserKind
-from ktui._tui.text.topic_review import describe_totals, explain
+from ktui.adapters.client.requests.offsets.wire import MAX_TIMESTAMP
+from ktui.adapters.client.types import OffsetAndTimestamp, OffsetSpec
+from ktui.adapters.cluster.model import DiskSizes
+from ktui.adapters.common.errors import AdapterError, AuthorizationError, NoResponseError
+from ktui.adapters.common.shell_words import join_ktui_args
+from ktui.adapters.review.facts import GroupPosition, TopicFacts, Traffic
+from ktui.adapters.review.model import DAY_MS, HOUR_MS, MINUTE_MS, FindingKind, reclaimable_bytes
+from ktui.adapters.topic_users.model import Role, TopicUser, TopicUsers, UserKind
+from ktui.tui.text.topic_review import describe_totals, explain
 from tests.adapters.review.simulated import NOW_MS, Log, Simulated, review_of
 from tests.tui.builders import GIB, topic
 
@@ -262,7 +262,7 @@ async def test_topic_review_does_not_search_a_busy_topic_for_old_records() -> No
 async def test_future_timestamp_that_delays_retention_is_found_even_after_the_lookup_limit_is_hit(
     monkeypatch: pytest.MonkeyPatch, ages_ms: list[int], configs: dict[str, int], offsets: list[int]
 ) -> None:
-    monkeypatch.setattr("ktui._adapters.review.offsets.MAX_FUTURE_SEARCHES", 0)
+    monkeypatch.setattr("ktui.adapters.review.offsets.MAX_FUTURE_SEARCHES", 0)
     assert [finding.offset for finding in await Simulated([Log(ages_ms)], configs).findings()] == offsets
 
 

@@ -6,14 +6,14 @@ from dataclasses import replace
 
 import pytest
 
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.common.decoded_text import RecordPart
-from ktui._adapters.common.masking import MaskRule
-from ktui._adapters.dlq.visitor_masks import VisitorMasks
-from ktui._adapters.records.key_stats import sampler
-from ktui._adapters.records.key_stats.model import KeyShare, KeyStats
-from ktui._adapters.review.model import Skew
-from ktui._adapters.review.skew_causes import with_skew_causes
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.decoded_text import RecordPart
+from ktui.adapters.common.masking import MaskRule
+from ktui.adapters.dlq.visitor_masks import VisitorMasks
+from ktui.adapters.records.key_stats import sampler
+from ktui.adapters.records.key_stats.model import KeyShare, KeyStats
+from ktui.adapters.review.model import Skew
+from ktui.adapters.review.skew_causes import with_skew_causes
 from tests.tui.builders import small
 from tests.tui.scripted_tail import record
 from tests.tui.views.review_stubs import REVIEW

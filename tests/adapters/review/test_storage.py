@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from unittest.mock import AsyncMock
 
-from ktui._adapters.client.requests.log_dirs import LogDirs
-from ktui._adapters.cluster.model import LogDirUsage
-from ktui._adapters.review.storage import read_sizes
+from ktui.adapters.client.requests.log_dirs import LogDirs
+from ktui.adapters.cluster.model import LogDirUsage
+from ktui.adapters.review.storage import read_sizes
 
 
 async def test_topic_review_reports_the_broker_and_path_of_a_failed_log_directory() -> None:

@@ -6,12 +6,12 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any, cast
 
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.connections.lane import Lane
-from ktui._adapters.client.connections.link import VersionRange
-from ktui._adapters.client.connections.pool import BrokerPool
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.errors import AdapterError, NoResponseError
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.connections.link import VersionRange
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import AdapterError, NoResponseError
 from tests.adapters.client.connections.scripted_link import response
 from tests.adapters.client.fake_cluster import KnownBrokers
 from tests.adapters.client.requests.metadata.responses import T, metadata_response

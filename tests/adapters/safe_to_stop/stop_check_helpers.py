@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from ktui._adapters.cluster.model import ClusterSnapshot
-from ktui._adapters.safe_to_stop.stop_check import StopCheck
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.safe_to_stop.stop_check import StopCheck
 from tests.adapters.client.requests.metadata.responses import topic
 from tests.adapters.safe_to_stop.fake_brokers import FakeBrokers
 from tests.tui.builders import kraft

@@ -2,8 +2,8 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._adapters.safe_to_stop.catching_up import ReplicaGaps, measure_replica_gaps, with_catch_up_estimates
-from ktui._adapters.safe_to_stop.judge import assess_stop
+from ktui.adapters.safe_to_stop.catching_up import ReplicaGaps, measure_replica_gaps, with_catch_up_estimates
+from ktui.adapters.safe_to_stop.judge import assess_stop
 from tests.adapters.safe_to_stop.fake_brokers import FakeBrokers
 from tests.tui.builders import kraft, partition, topic
 

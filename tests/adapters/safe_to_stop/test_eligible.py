@@ -1,8 +1,8 @@
 from __future__ import annotations
 
-from ktui._adapters.safe_to_stop.eligible import with_eligible
-from ktui._adapters.safe_to_stop.judge import assess_stop
-from ktui._adapters.safe_to_stop.model import ReasonKind, UnsafeReason
+from ktui.adapters.safe_to_stop.eligible import with_eligible
+from ktui.adapters.safe_to_stop.judge import assess_stop
+from ktui.adapters.safe_to_stop.model import ReasonKind, UnsafeReason
 from tests.tui.builders import kraft, partition, topic
 
 ROWS = [partition(0, (1, 2, 3), (1,)), partition(1, (1, 2, 3), (1,)), partition(2, (1, 2, 3), (1, 2))]

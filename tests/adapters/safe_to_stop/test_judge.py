@@ -7,7 +7,7 @@ from dataclasses import replace
 
 import pytest
 
-from ktui._adapters.cluster.model import (
+from ktui.adapters.cluster.model import (
     CUT_OFF_FAULT,
     BrokerState,
     Controller,
@@ -16,10 +16,10 @@ from ktui._adapters.cluster.model import (
     QuorumReplica,
     ReadFailure,
 )
-from ktui._adapters.cluster.partitions import NO_LEADER
-from ktui._adapters.cluster.topics import TopicSettings
-from ktui._adapters.safe_to_stop.judge import assess_stop, combine_verdicts
-from ktui._adapters.safe_to_stop.model import MissingEvidence, NodeRole, ReasonKind, UnsafeReason
+from ktui.adapters.cluster.partitions import NO_LEADER
+from ktui.adapters.cluster.topics import TopicSettings
+from ktui.adapters.safe_to_stop.judge import assess_stop, combine_verdicts
+from ktui.adapters.safe_to_stop.model import MissingEvidence, NodeRole, ReasonKind, UnsafeReason
 from tests.adapters.safe_to_stop.verdict_builders import YES, orders, reason_summary, verdict, voters
 from tests.tui.builders import NOW, broker, kraft, partition, topic, zookeeper
 

@@ -7,8 +7,8 @@ from itertools import combinations, product
 
 import pytest
 
-from ktui._adapters.cluster.model import ClusterSnapshot, ControllerProbe, Mode, Quorum, QuorumReplica
-from ktui._adapters.safe_to_stop.majority import CONTROLLERS_UNKNOWN, ControllerQuorum, controller_quorum
+from ktui.adapters.cluster.model import ClusterSnapshot, ControllerProbe, Mode, Quorum, QuorumReplica
+from ktui.adapters.safe_to_stop.majority import CONTROLLERS_UNKNOWN, ControllerQuorum, controller_quorum
 from tests.adapters.safe_to_stop.verdict_builders import voters
 from tests.support.broker_faults import replica
 

@@ -7,11 +7,11 @@ from dataclasses import replace
 
 import pytest
 
-from ktui._adapters.cluster.displaced_leaders import count_displaced_leaders
-from ktui._adapters.cluster.model import BrokerState, ControllerProbe
-from ktui._adapters.problems.model import Problem, ProblemKind, ProblemSubject, Severity
-from ktui._adapters.safe_to_stop.judge import assess_stop
-from ktui._adapters.safe_to_stop.observation import node_statuses, unexplained_problems
+from ktui.adapters.cluster.displaced_leaders import count_displaced_leaders
+from ktui.adapters.cluster.model import BrokerState, ControllerProbe
+from ktui.adapters.problems.model import Problem, ProblemKind, ProblemSubject, Severity
+from ktui.adapters.safe_to_stop.judge import assess_stop
+from ktui.adapters.safe_to_stop.observation import node_statuses, unexplained_problems
 from tests.tui.builders import (
     NOW,
     broker,

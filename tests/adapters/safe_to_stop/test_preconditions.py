@@ -8,7 +8,7 @@ from itertools import combinations, product
 
 import pytest
 
-from ktui._adapters.cluster.model import (
+from ktui.adapters.cluster.model import (
     CUT_OFF_FAULT,
     HIDDEN_TOPICS,
     NO_TOPICS_RETURNED,
@@ -22,8 +22,8 @@ from ktui._adapters.cluster.model import (
     QuorumReplica,
     ReadFailure,
 )
-from ktui._adapters.safe_to_stop.judge import assess_stop
-from ktui._adapters.safe_to_stop.preconditions import ProbeResults
+from ktui.adapters.safe_to_stop.judge import assess_stop
+from ktui.adapters.safe_to_stop.preconditions import ProbeResults
 from tests.adapters.safe_to_stop.verdict_builders import orders, reason_summary, verdict, voters
 from tests.support.decoded import decoded
 from tests.tui.builders import NOW, broker, kraft, partition, topic, zookeeper

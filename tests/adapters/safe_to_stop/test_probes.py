@@ -11,23 +11,23 @@ from unittest.mock import AsyncMock, Mock
 
 import pytest
 
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.connections.link import VersionRange
-from ktui._adapters.client.requests.api_versions import ApiVersions
-from ktui._adapters.client.requests.metadata.missing import MissingNames
-from ktui._adapters.client.requests.topic_settings import TopicSettingsResponse
-from ktui._adapters.cluster.model import ClusterSnapshot, Mode, ReadFailure
-from ktui._adapters.cluster.topics import TopicSettings
-from ktui._adapters.common.errors import (
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.link import VersionRange
+from ktui.adapters.client.requests.api_versions import ApiVersions
+from ktui.adapters.client.requests.metadata.missing import MissingNames
+from ktui.adapters.client.requests.topic_settings import TopicSettingsResponse
+from ktui.adapters.cluster.model import ClusterSnapshot, Mode, ReadFailure
+from ktui.adapters.cluster.topics import TopicSettings
+from ktui.adapters.common.errors import (
     AdapterError,
     AuthorizationError,
     FailureKind,
     NoResponseError,
     NotSupportedError,
 )
-from ktui._adapters.safe_to_stop import probes, stop_check
-from ktui._adapters.safe_to_stop.model import StopVerdict
-from ktui._adapters.safe_to_stop.stop_check import StopCheck
+from ktui.adapters.safe_to_stop import probes, stop_check
+from ktui.adapters.safe_to_stop.model import StopVerdict
+from ktui.adapters.safe_to_stop.stop_check import StopCheck
 from tests.adapters.safe_to_stop.fake_brokers import FakeBrokers
 from tests.adapters.safe_to_stop.stop_check_helpers import HEALTHY_TOPICS, check, snapshot
 from tests.tui.builders import zookeeper
@@ -102,7 +102,7 @@ async def test_broker_is_not_safe_to_stop_if_log_dirs_reveal_a_topic_hidden_by_a
     async def all_hidden(_: object, names: Sequence[str]) -> MissingNames:
         return MissingNames(hidden=list(names))
 
-    monkeypatch.setattr("ktui._adapters.polling.hidden_topics.classify_missing_topics", all_hidden)
+    monkeypatch.setattr("ktui.adapters.polling.hidden_topics.classify_missing_topics", all_hidden)
     brokers.bytes[2] = {"orders": {0: 1}, "payroll": {0: 1}}
     (block,) = (await verdict_of(check(brokers, 1))).blocks
     assert block.detail == "needs Describe on Topic for 1 more topic"

@@ -7,7 +7,7 @@ from dataclasses import replace
 
 import pytest
 
-from ktui._adapters.safe_to_stop.rolling_restart import (
+from ktui.adapters.safe_to_stop.rolling_restart import (
     SETTLE_TIME_S,
     RestartAdvice,
     RestartNodeState,

@@ -9,19 +9,19 @@ from unittest.mock import AsyncMock, Mock
 
 import pytest
 
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.connections.lane import Lane
-from ktui._adapters.client.requests.describe_quorum import QuorumResponse
-from ktui._adapters.cluster.events import TopicState
-from ktui._adapters.cluster.model import BrokerState, Mode, Quorum
-from ktui._adapters.cluster.partitions import partitions
-from ktui._adapters.cluster.topics import TopicMap
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.errors import AuthorizationError, NoResponseError, NotSupportedError
-from ktui._adapters.polling.shared_addresses import SharedAddress
-from ktui._adapters.safe_to_stop import stop_check
-from ktui._adapters.safe_to_stop.majority import MAX_CAUGHT_UP_AGE_S
-from ktui._adapters.safe_to_stop.model import (
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.requests.describe_quorum import QuorumResponse
+from ktui.adapters.cluster.events import TopicState
+from ktui.adapters.cluster.model import BrokerState, Mode, Quorum
+from ktui.adapters.cluster.partitions import partitions
+from ktui.adapters.cluster.topics import TopicMap
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import AuthorizationError, NoResponseError, NotSupportedError
+from ktui.adapters.polling.shared_addresses import SharedAddress
+from ktui.adapters.safe_to_stop import stop_check
+from ktui.adapters.safe_to_stop.majority import MAX_CAUGHT_UP_AGE_S
+from ktui.adapters.safe_to_stop.model import (
     MissingEvidence,
     NodeRole,
     ReasonKind,
@@ -29,8 +29,8 @@ from ktui._adapters.safe_to_stop.model import (
     StopVerdict,
     UnsafeReason,
 )
-from ktui._adapters.safe_to_stop.preconditions import ProbeResults
-from ktui._adapters.safe_to_stop.stop_check import RECHECK_DELAY_S, StopCheck
+from ktui.adapters.safe_to_stop.preconditions import ProbeResults
+from ktui.adapters.safe_to_stop.stop_check import RECHECK_DELAY_S, StopCheck
 from tests.adapters.client.requests.metadata.responses import P, T
 from tests.adapters.safe_to_stop.fake_brokers import FakeBrokers
 from tests.adapters.safe_to_stop.stop_check_helpers import HEALTHY_TOPICS, check, snapshot

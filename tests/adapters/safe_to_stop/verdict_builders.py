@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from ktui._adapters.cluster.model import ClusterSnapshot, Quorum, QuorumReplica
-from ktui._adapters.cluster.topics import Topic, TopicSettings
-from ktui._adapters.safe_to_stop.judge import assess_stop
-from ktui._adapters.safe_to_stop.model import StopVerdict
+from ktui.adapters.cluster.model import ClusterSnapshot, Quorum, QuorumReplica
+from ktui.adapters.cluster.topics import Topic, TopicSettings
+from ktui.adapters.safe_to_stop.judge import assess_stop
+from ktui.adapters.safe_to_stop.model import StopVerdict
 from tests.tui.builders import partition, topic
 
 YES = ("yes",)

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from ktui._adapters.sandbox.layout import new_state, ports_needed
-from ktui._adapters.sandbox.spec import SandboxMode, SandboxSpec
-from ktui._adapters.sandbox.state import SandboxState
+from ktui.adapters.sandbox.layout import new_state, ports_needed
+from ktui.adapters.sandbox.spec import SandboxMode, SandboxSpec
+from ktui.adapters.sandbox.state import SandboxState
 
 DIRECTORY = Path("/data")
 

@@ -7,12 +7,12 @@ from pathlib import Path
 
 import pytest
 
-from ktui._adapters.sandbox import cluster
-from ktui._adapters.sandbox.cluster import Sandbox
-from ktui._adapters.sandbox.errors import SandboxError
-from ktui._adapters.sandbox.layout import new_state, ports_needed
-from ktui._adapters.sandbox.spec import SandboxMode, SandboxSpec
-from ktui._adapters.sandbox.state import load_state, save_state
+from ktui.adapters.sandbox import cluster
+from ktui.adapters.sandbox.cluster import Sandbox
+from ktui.adapters.sandbox.errors import SandboxError
+from ktui.adapters.sandbox.layout import new_state, ports_needed
+from ktui.adapters.sandbox.spec import SandboxMode, SandboxSpec
+from ktui.adapters.sandbox.state import load_state, save_state
 
 
 @pytest.fixture

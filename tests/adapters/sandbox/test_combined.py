@@ -11,15 +11,15 @@ from unittest.mock import Mock
 import pytest
 from click.testing import CliRunner
 
-from ktui._adapters.sandbox import servers
-from ktui._adapters.sandbox.cluster import Sandbox, inspect_sandbox
-from ktui._adapters.sandbox.errors import SandboxError
-from ktui._adapters.sandbox.nodes import processes
-from ktui._adapters.sandbox.properties import server_properties
-from ktui._adapters.sandbox.spec import FaultAction, SandboxMode
-from ktui._adapters.sandbox.state import STATE_FILE, load_state, save_state
-from ktui._tui.cli.sandbox.choice import SandboxOptions, build_sandbox_spec
-from ktui._tui.cli.sandbox.commands import sandbox
+from ktui.adapters.sandbox import servers
+from ktui.adapters.sandbox.cluster import Sandbox, inspect_sandbox
+from ktui.adapters.sandbox.errors import SandboxError
+from ktui.adapters.sandbox.nodes import processes
+from ktui.adapters.sandbox.properties import server_properties
+from ktui.adapters.sandbox.spec import FaultAction, SandboxMode
+from ktui.adapters.sandbox.state import STATE_FILE, load_state, save_state
+from ktui.tui.cli.sandbox.choice import SandboxOptions, build_sandbox_spec
+from ktui.tui.cli.sandbox.commands import sandbox
 from tests.adapters.sandbox.properties_helpers import DIRECTORY, read, state_of
 
 

@@ -8,15 +8,15 @@ from types import SimpleNamespace
 
 import pytest
 
-from ktui._adapters.sandbox import cluster
-from ktui._adapters.sandbox.cluster import Sandbox, inspect_sandbox
-from ktui._adapters.sandbox.connect.worker_properties import RELEASE, worker_properties
-from ktui._adapters.sandbox.errors import SandboxError
-from ktui._adapters.sandbox.layout import new_state, ports_needed
-from ktui._adapters.sandbox.locked_jars import locked_jars
-from ktui._adapters.sandbox.nodes.processes import ProcessState
-from ktui._adapters.sandbox.spec import Role, SandboxMode, SandboxSpec
-from ktui._adapters.sandbox.state import SandboxState, load_state, save_state
+from ktui.adapters.sandbox import cluster
+from ktui.adapters.sandbox.cluster import Sandbox, inspect_sandbox
+from ktui.adapters.sandbox.connect.worker_properties import RELEASE, worker_properties
+from ktui.adapters.sandbox.errors import SandboxError
+from ktui.adapters.sandbox.layout import new_state, ports_needed
+from ktui.adapters.sandbox.locked_jars import locked_jars
+from ktui.adapters.sandbox.nodes.processes import ProcessState
+from ktui.adapters.sandbox.spec import Role, SandboxMode, SandboxSpec
+from ktui.adapters.sandbox.state import SandboxState, load_state, save_state
 
 
 def state_of(spec: SandboxSpec) -> SandboxState:

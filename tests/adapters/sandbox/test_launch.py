@@ -7,12 +7,12 @@ from pathlib import Path
 
 import pytest
 
-from ktui._adapters.sandbox.artifacts import class_archives as archives
-from ktui._adapters.sandbox.artifacts.java import Java
-from ktui._adapters.sandbox.launch import Runtime, server_command, server_environment
-from ktui._adapters.sandbox.layout import node_temp_dir
-from ktui._adapters.sandbox.spec import Role, SandboxMode
-from ktui._adapters.sandbox.state import Node
+from ktui.adapters.sandbox.artifacts import class_archives as archives
+from ktui.adapters.sandbox.artifacts.java import Java
+from ktui.adapters.sandbox.launch import Runtime, server_command, server_environment
+from ktui.adapters.sandbox.layout import node_temp_dir
+from ktui.adapters.sandbox.spec import Role, SandboxMode
+from ktui.adapters.sandbox.state import Node
 
 BROKER = Node(name="broker-1", role=Role.BROKER, id=1, port=20_000)
 ZOOKEEPER = Node(name="zookeeper-1", role=Role.ZOOKEEPER, id=1, port=20_001)

@@ -6,16 +6,16 @@ from pathlib import Path
 
 import pytest
 
-from ktui._adapters.sandbox.errors import SandboxError
-from ktui._adapters.sandbox.layout import check_spec, new_id, with_controller
-from ktui._adapters.sandbox.properties import (
+from ktui.adapters.sandbox.errors import SandboxError
+from ktui.adapters.sandbox.layout import check_spec, new_id, with_controller
+from ktui.adapters.sandbox.properties import (
     check_properties,
     properties_text,
     server_properties,
     zookeeper_properties,
 )
-from ktui._adapters.sandbox.spec import Role, SandboxMode, SandboxSpec
-from ktui._adapters.sandbox.state import Node, SandboxState
+from ktui.adapters.sandbox.spec import Role, SandboxMode, SandboxSpec
+from ktui.adapters.sandbox.state import Node, SandboxState
 from tests.adapters.sandbox.properties_helpers import DIRECTORY, read, state_of
 
 

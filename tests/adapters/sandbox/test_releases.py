@@ -6,11 +6,11 @@ from pathlib import Path
 
 import pytest
 
-from ktui._adapters.sandbox.errors import SandboxError
-from ktui._adapters.sandbox.layout import new_state
-from ktui._adapters.sandbox.properties import server_properties
-from ktui._adapters.sandbox.releases import NEWEST, VERSIONS, can_migrate, exact_version, resolve_version
-from ktui._adapters.sandbox.spec import SandboxMode, SandboxSecurity, SandboxSpec
+from ktui.adapters.sandbox.errors import SandboxError
+from ktui.adapters.sandbox.layout import new_state
+from ktui.adapters.sandbox.properties import server_properties
+from ktui.adapters.sandbox.releases import NEWEST, VERSIONS, can_migrate, exact_version, resolve_version
+from ktui.adapters.sandbox.spec import SandboxMode, SandboxSecurity, SandboxSpec
 
 DIRECTORY = Path("/data")
 

@@ -9,12 +9,12 @@ from pathlib import Path
 
 import pytest
 
-from ktui._adapters.sandbox.cluster import inspect_sandbox
-from ktui._adapters.sandbox.errors import SandboxError
-from ktui._adapters.sandbox.layout import new_state, ports_needed
-from ktui._adapters.sandbox.nodes.processes import identify
-from ktui._adapters.sandbox.spec import NodeState, SandboxMode, SandboxSpec
-from ktui._adapters.sandbox.state import STATE_FILE, ProcessIdentity, SandboxState, load_state, save_state
+from ktui.adapters.sandbox.cluster import inspect_sandbox
+from ktui.adapters.sandbox.errors import SandboxError
+from ktui.adapters.sandbox.layout import new_state, ports_needed
+from ktui.adapters.sandbox.nodes.processes import identify
+from ktui.adapters.sandbox.spec import NodeState, SandboxMode, SandboxSpec
+from ktui.adapters.sandbox.state import STATE_FILE, ProcessIdentity, SandboxState, load_state, save_state
 
 GONE = ProcessIdentity(pid=2**22 + 1, started="never")
 

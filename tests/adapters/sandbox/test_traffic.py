@@ -10,7 +10,7 @@ from typing import Any
 import pytest
 from aiokafka.errors import KafkaError
 
-from ktui._adapters.sandbox import traffic
+from ktui.adapters.sandbox import traffic
 from tests.support.network.non_kafka_servers import closed_port
 from tests.support.patience import PATIENCE_S
 

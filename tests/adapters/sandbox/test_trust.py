@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 
-from ktui._adapters.sandbox.artifacts import downloads as jars
+from ktui.adapters.sandbox.artifacts import downloads as jars
 
 
 def test_jar_downloads_use_the_system_ca_bundle_unless_requests_ca_bundle_is_set(

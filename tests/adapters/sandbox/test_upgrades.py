@@ -8,12 +8,12 @@ from pathlib import Path
 
 import pytest
 
-from ktui._adapters.sandbox.errors import SandboxError
-from ktui._adapters.sandbox.layout import with_controller, with_node_version, without_zookeeper
-from ktui._adapters.sandbox.properties import server_properties
-from ktui._adapters.sandbox.spec import SandboxMode
-from ktui._adapters.sandbox.state import STATE_FILE, SandboxState, load_state, save_state
-from ktui._tui.cli.sandbox.choice import SandboxOptions, build_sandbox_spec
+from ktui.adapters.sandbox.errors import SandboxError
+from ktui.adapters.sandbox.layout import with_controller, with_node_version, without_zookeeper
+from ktui.adapters.sandbox.properties import server_properties
+from ktui.adapters.sandbox.spec import SandboxMode
+from ktui.adapters.sandbox.state import STATE_FILE, SandboxState, load_state, save_state
+from ktui.tui.cli.sandbox.choice import SandboxOptions, build_sandbox_spec
 from tests.adapters.sandbox.properties_helpers import DIRECTORY, read, state_of
 
 

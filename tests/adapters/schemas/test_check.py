@@ -7,12 +7,12 @@ from typing import Any
 
 import pytest
 
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.records.decoding.registry_client import RegistryRejectedError
-from ktui._adapters.schemas.avro_resolution import find_incompatibilities
-from ktui._adapters.schemas.check import CandidateSchema, SchemaCheck, check_compatibility
-from ktui._adapters.schemas.references import parse_references
-from ktui._adapters.schemas.subjects import SchemaReference, SubjectRegistry
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.records.decoding.registry_client import RegistryRejectedError
+from ktui.adapters.schemas.avro_resolution import find_incompatibilities
+from ktui.adapters.schemas.check import CandidateSchema, SchemaCheck, check_compatibility
+from ktui.adapters.schemas.references import parse_references
+from ktui.adapters.schemas.subjects import SchemaReference, SubjectRegistry
 from tests.adapters.records.decoding.stub_registry import (
     APICURIO,
     CONFLUENT_5_4,

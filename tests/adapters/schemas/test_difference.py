@@ -8,10 +8,10 @@ from base64 import b64encode
 
 import pytest
 
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.records.decoding.proto_text import parse_proto
-from ktui._adapters.schemas.difference import diff_fields, parse_schema_fields, version_fields
-from ktui._adapters.schemas.subjects import SchemaReference, SchemaVersion
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.records.decoding.proto_text import parse_proto
+from ktui.adapters.schemas.difference import diff_fields, parse_schema_fields, version_fields
+from ktui.adapters.schemas.subjects import SchemaReference, SchemaVersion
 
 
 def changes(kind: str, old: object, new: object) -> list[str]:

@@ -8,8 +8,8 @@ from uuid import UUID
 
 import pytest
 
-from ktui._adapters.schemas.subject_cache import REFRESH_INTERVAL_S, ShownSubjects, SubjectCache
-from ktui._adapters.schemas.subjects import SubjectRegistry, SubjectVersion
+from ktui.adapters.schemas.subject_cache import REFRESH_INTERVAL_S, ShownSubjects, SubjectCache
+from ktui.adapters.schemas.subjects import SubjectRegistry, SubjectVersion
 from tests.adapters.records.decoding.stub_registry import StubRegistry
 from tests.adapters.schemas.stateful_registry import CONFLUENT_5_4, CONFLUENT_7, StatefulRegistry
 

@@ -6,11 +6,11 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from random import Random
 
-from ktui._adapters.cluster.events import TopicState
-from ktui._adapters.cluster.partitions import Partition
-from ktui._adapters.timeline.entries import EntryValue
-from ktui._adapters.timeline.kinds import EventKind
-from ktui._compat.retired.cluster import build_table
+from ktui.adapters.cluster.events import TopicState
+from ktui.adapters.cluster.partitions import Partition
+from ktui.adapters.timeline.entries import EntryValue
+from ktui.adapters.timeline.kinds import EventKind
+from tests.support.clusters.tables import build_table
 
 Row = tuple[str, str, int | None, EntryValue, EntryValue]
 """The kind, topic, partition, old value and new value."""

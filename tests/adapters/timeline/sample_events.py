@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from ktui._adapters.cluster.events import (
+from ktui.adapters.cluster.events import (
     TopicState,
 )
 from tests.adapters.cluster.clusters import partition

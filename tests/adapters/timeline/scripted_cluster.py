@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
 
-from ktui._adapters.cluster.events import (
+from ktui.adapters.cluster.events import (
     BrokersChanged,
     ClusterEvent,
     ClusterIdentified,
@@ -14,15 +14,15 @@ from ktui._adapters.cluster.events import (
     TopicsReplaced,
     TopicState,
 )
-from ktui._adapters.cluster.model import Broker, BrokerState, Mode
-from ktui._adapters.cluster.partitions import Partition, partitions
-from ktui._adapters.live.reducer import TimelineReducer
-from ktui._adapters.timeline.entries import EntryBatch, TimelineEntry
-from ktui._adapters.timeline.event_group import EventGroup
-from ktui._adapters.timeline.kinds import EventKind
-from ktui._adapters.timeline.timeline import Timeline
-from ktui._compat.retired.cluster import build_table
+from ktui.adapters.cluster.model import Broker, BrokerState, Mode
+from ktui.adapters.cluster.partitions import Partition, partitions
+from ktui.adapters.live.reducer import TimelineReducer
+from ktui.adapters.timeline.entries import EntryBatch, TimelineEntry
+from ktui.adapters.timeline.event_group import EventGroup
+from ktui.adapters.timeline.kinds import EventKind
+from ktui.adapters.timeline.timeline import Timeline
 from tests.adapters.cluster.clusters import partition
+from tests.support.clusters.tables import build_table
 
 LOG, ZK, POLL = SourceName.METADATA_LOG, SourceName.ZOOKEEPER, SourceName.POLL
 START = 1_000.0

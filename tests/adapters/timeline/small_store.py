@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from ktui._adapters.live.reducer import TimelineReducer
-from ktui._adapters.timeline.timeline import Timeline
+from ktui.adapters.live.reducer import TimelineReducer
+from ktui.adapters.timeline.timeline import Timeline
 from tests.adapters.timeline.scripted_cluster import ScriptedCluster
 
 LIMIT = 60_000

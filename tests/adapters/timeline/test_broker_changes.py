@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from ktui._adapters.cluster.events import SourceName
-from ktui._adapters.cluster.model import BrokerState
-from ktui._adapters.timeline.broker_changes import BrokerChangeDetector
-from ktui._adapters.timeline.kinds import EventKind
+from ktui.adapters.cluster.events import SourceName
+from ktui.adapters.cluster.model import BrokerState
+from ktui.adapters.timeline.broker_changes import BrokerChangeDetector
+from ktui.adapters.timeline.kinds import EventKind
 from tests.adapters.cluster.clusters import broker
 
 

@@ -2,8 +2,8 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._adapters.cluster.events import SourceName
-from ktui._adapters.cluster.model import BrokerState, Mode
+from ktui.adapters.cluster.events import SourceName
+from ktui.adapters.cluster.model import BrokerState, Mode
 from tests.adapters.cluster.clusters import partition
 from tests.adapters.timeline.scripted_cluster import (
     LOG,
@@ -236,8 +236,8 @@ def test_broker_that_fails_again_before_it_is_back_in_sync_starts_a_new_timeline
 
 
 def test_controller_move_is_attributed_to_a_broker_failure_that_is_seen_just_afterwards() -> None:
-    from ktui._adapters.cluster.events import ControllerChanged
-    from ktui._adapters.cluster.model import Controller
+    from ktui.adapters.cluster.events import ControllerChanged
+    from ktui.adapters.cluster.model import Controller
 
     scripted = ScriptedCluster(ZK, Mode.ZOOKEEPER)
     scripted.load(A)
@@ -249,8 +249,8 @@ def test_controller_move_is_attributed_to_a_broker_failure_that_is_seen_just_aft
 
 
 def test_controller_move_is_attributed_to_a_broker_failure_that_was_seen_just_before() -> None:
-    from ktui._adapters.cluster.events import ControllerChanged
-    from ktui._adapters.cluster.model import Controller
+    from ktui.adapters.cluster.events import ControllerChanged
+    from ktui.adapters.cluster.model import Controller
 
     scripted = ScriptedCluster(ZK, Mode.ZOOKEEPER)
     scripted.load(A)

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from ktui._adapters.connectors.model import ConnectorTask
-from ktui._tui.text.events import summarize_event_group
+from ktui.adapters.connectors.model import ConnectorTask
+from ktui.tui.text.events import summarize_event_group
 from tests.adapters.timeline.watched_connectors import Watched, sink
 
 OTHER = "a.b.DataException: no such table"

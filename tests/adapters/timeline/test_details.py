@@ -4,7 +4,7 @@ from dataclasses import replace
 
 import pytest
 
-from ktui._adapters.cluster.events import (
+from ktui.adapters.cluster.events import (
     AclsChanged,
     ControllerChanged,
     FeaturesChanged,
@@ -12,12 +12,12 @@ from ktui._adapters.cluster.events import (
     SourceName,
     TopicState,
 )
-from ktui._adapters.cluster.model import BrokerState, Controller, Mode
-from ktui._adapters.cluster.partitions import partitions
-from ktui._compat.retired.cluster import build_table
+from ktui.adapters.cluster.model import BrokerState, Controller, Mode
+from ktui.adapters.cluster.partitions import partitions
 from tests.adapters.cluster.clusters import partition
 from tests.adapters.timeline.sample_events import one
 from tests.adapters.timeline.scripted_cluster import LOG, POLL, ZK, ScriptedCluster, counts, topic, up
+from tests.support.clusters.tables import build_table
 
 A = topic("a")
 

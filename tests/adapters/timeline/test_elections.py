@@ -7,31 +7,31 @@ from math import inf
 
 import pytest
 
-from ktui._adapters.alerts.causes import problem_sightings
-from ktui._adapters.alerts.tracker import RESOLVE_AFTER_S, SETTLE_S, AlertTracker
-from ktui._adapters.cluster.elections import LeaderCandidates
-from ktui._adapters.cluster.events import (
+from ktui.adapters.alerts.causes import problem_sightings
+from ktui.adapters.alerts.tracker import RESOLVE_AFTER_S, SETTLE_S, AlertTracker
+from ktui.adapters.cluster.elections import LeaderCandidates
+from ktui.adapters.cluster.events import (
     ClusterIdentified,
     EligibleLeadersObserved,
     SettingsChanged,
     TopicState,
 )
-from ktui._adapters.cluster.model import Mode
-from ktui._adapters.cluster.problems.partitions import MAX_LISTED_TOPICS
-from ktui._adapters.cluster.problems.unclean import UNATTENDED_RETENTION_S
-from ktui._adapters.cluster.reducer_checkpoint import ReducerCheckpoint
-from ktui._adapters.cluster.topics import TopicSettings
-from ktui._adapters.live.problem_detector import ProblemDetector
-from ktui._adapters.live.reducer import TimelineReducer
-from ktui._adapters.live.state_publisher import ClusterState
-from ktui._adapters.problems.limits import ProblemLimits
-from ktui._adapters.problems.model import Problem, ProblemKind
-from ktui._adapters.problems.tracker import ProblemsSnapshot
-from ktui._adapters.recordings.event_codec import decode_event, encode_event
-from ktui._adapters.recordings.json_codec import from_plain, to_plain
-from ktui._adapters.timeline.kinds import LEADER_KINDS
-from ktui._tui.console.snoozed_problems import SnoozedProblems
-from ktui._tui.problems.descriptions import describe_effect, problem_title
+from ktui.adapters.cluster.model import Mode
+from ktui.adapters.cluster.problems.partitions import MAX_LISTED_TOPICS
+from ktui.adapters.cluster.problems.unclean import UNATTENDED_RETENTION_S
+from ktui.adapters.cluster.reducer_checkpoint import ReducerCheckpoint
+from ktui.adapters.cluster.topics import TopicSettings
+from ktui.adapters.live.problem_detector import ProblemDetector
+from ktui.adapters.live.reducer import TimelineReducer
+from ktui.adapters.live.state_publisher import ClusterState
+from ktui.adapters.problems.limits import ProblemLimits
+from ktui.adapters.problems.model import Problem, ProblemKind
+from ktui.adapters.problems.tracker import ProblemsSnapshot
+from ktui.adapters.recordings.event_codec import decode_event, encode_event
+from ktui.adapters.recordings.json_codec import from_plain, to_plain
+from ktui.adapters.timeline.kinds import LEADER_KINDS
+from ktui.tui.console.snoozed_problems import SnoozedProblems
+from ktui.tui.problems.descriptions import describe_effect, problem_title
 from tests.adapters.cluster.clusters import partition
 from tests.adapters.timeline.sample_events import one
 from tests.adapters.timeline.scripted_cluster import LOG, ScriptedCluster, topic

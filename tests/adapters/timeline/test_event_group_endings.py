@@ -6,9 +6,9 @@ from dataclasses import replace
 
 import pytest
 
-from ktui._adapters.cluster.events import ClusterIdentified, ConfigsChanged, ControllerChanged
-from ktui._adapters.cluster.model import Controller, Mode
-from ktui._adapters.timeline.milestones import with_milestones
+from ktui.adapters.cluster.events import ClusterIdentified, ConfigsChanged, ControllerChanged
+from ktui.adapters.cluster.model import Controller, Mode
+from ktui.adapters.timeline.milestones import with_milestones
 from tests.adapters.cluster.clusters import partition
 from tests.adapters.timeline.scripted_cluster import LOG, ScriptedCluster, topic, without
 

@@ -7,9 +7,9 @@ from random import Random
 
 import pytest
 
-from ktui._adapters.cluster.events import SourceName
-from ktui._adapters.timeline.entries import TimelineEntry
-from ktui._adapters.timeline.kinds import BROKER_DOWN_KINDS, BROKER_UP_KINDS, EventKind
+from ktui.adapters.cluster.events import SourceName
+from ktui.adapters.timeline.entries import TimelineEntry
+from ktui.adapters.timeline.kinds import BROKER_DOWN_KINDS, BROKER_UP_KINDS, EventKind
 from tests.adapters.timeline.oracle import RandomCluster, Row, differences
 from tests.adapters.timeline.scripted_cluster import LOG, POLL, ZK, ScriptedCluster
 

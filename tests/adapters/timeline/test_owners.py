@@ -4,7 +4,7 @@ from dataclasses import replace
 
 import pytest
 
-from ktui._adapters.cluster.events import (
+from ktui.adapters.cluster.events import (
     ClusterEvent,
     ConfigsChanged,
     Gap,
@@ -12,10 +12,10 @@ from ktui._adapters.cluster.events import (
     SourceName,
     SourceState,
 )
-from ktui._adapters.cluster.model import Mode
-from ktui._adapters.cluster.problems.notes import check_single_replica_topics
-from ktui._adapters.cluster.topics import TopicSettings
-from ktui._adapters.common.errors import FailureKind
+from ktui.adapters.cluster.model import Mode
+from ktui.adapters.cluster.problems.notes import check_single_replica_topics
+from ktui.adapters.cluster.topics import TopicSettings
+from ktui.adapters.common.errors import FailureKind
 from tests.adapters.cluster.clusters import partition
 from tests.adapters.timeline.scripted_cluster import LOG, POLL, ZK, ScriptedCluster, topic, up, without
 

@@ -4,13 +4,13 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._adapters.cluster.events import ClusterIdentified, ControllerChanged, Gap, SourceState
-from ktui._adapters.cluster.model import NO_BROKER, BrokerState, Controller, Mode
-from ktui._adapters.timeline.kinds import EventKind
-from ktui._tui.text.chart_marks import timeline_markers
-from ktui._tui.text.controllers import controller_since
-from ktui._tui.text.times import TimeFormatter
-from ktui._tui.views.quorum.leader_history import leader_terms
+from ktui.adapters.cluster.events import ClusterIdentified, ControllerChanged, Gap, SourceState
+from ktui.adapters.cluster.model import NO_BROKER, BrokerState, Controller, Mode
+from ktui.adapters.timeline.kinds import EventKind
+from ktui.tui.text.chart_marks import timeline_markers
+from ktui.tui.text.controllers import controller_since
+from ktui.tui.text.times import TimeFormatter
+from ktui.tui.views.quorum.leader_history import leader_terms
 from tests.adapters.timeline.scripted_cluster import LOG, POLL, ScriptedCluster, kinds, topic, up
 
 

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from ktui._adapters.cluster.events import QuorumObserved
-from ktui._adapters.cluster.model import Quorum, QuorumReplica
-from ktui._tui.text.events import describe_entry
+from ktui.adapters.cluster.events import QuorumObserved
+from ktui.adapters.cluster.model import Quorum, QuorumReplica
+from ktui.tui.text.events import describe_entry
 from tests.adapters.timeline.scripted_cluster import POLL, ScriptedCluster, topic
 from tests.support.broker_faults import NEW_DISK, OLD_DISK, replica
 

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from ktui._adapters.connectors.model import Connector, ConnectorTask
-from ktui._tui.text.events import summarize_event_group
+from ktui.adapters.connectors.model import Connector, ConnectorTask
+from ktui.tui.text.events import summarize_event_group
 from tests.adapters.timeline.scripted_cluster import ScriptedCluster, topic
 
 TRACE = "a.b.ConnectException: outer\nCaused by: a.b.LoginException: no bucket"

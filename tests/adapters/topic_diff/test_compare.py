@@ -5,8 +5,8 @@ from __future__ import annotations
 from types import SimpleNamespace
 from typing import Any
 
-from ktui._adapters.topic_diff.compare import compare_topics
-from ktui._adapters.topic_diff.unchecked import Unchecked
+from ktui.adapters.topic_diff.compare import compare_topics
+from ktui.adapters.topic_diff.unchecked import Unchecked
 
 
 def side_without_topics(name: str, hidden: str) -> Any:

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._adapters.topic_diff.compare import Difference, DifferenceKind
-from ktui._adapters.topic_diff.safety import is_weaker
-from ktui._adapters.topic_diff.unchecked import Unchecked
+from ktui.adapters.topic_diff.compare import Difference, DifferenceKind
+from ktui.adapters.topic_diff.safety import is_weaker
+from ktui.adapters.topic_diff.unchecked import Unchecked
 
 
 @pytest.mark.parametrize(

@@ -6,8 +6,8 @@ from typing import Any
 
 import pytest
 
-from ktui._adapters.topic_diff.compare import select_topics
-from ktui._adapters.topic_diff.side import Side
+from ktui.adapters.topic_diff.compare import select_topics
+from ktui.adapters.topic_diff.side import Side
 from tests.tui.builders import broker, kraft, topic
 
 

@@ -6,12 +6,12 @@ from types import SimpleNamespace
 from typing import Any
 from unittest.mock import AsyncMock
 
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.common.errors import NotSupportedError
-from ktui._adapters.groups.requests.connect_groups import PROTOCOL
-from ktui._adapters.topic_users.model import Check
-from ktui._adapters.topic_users.search import UserSearch
-from ktui._adapters.topic_users.sources import UserSources
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.errors import NotSupportedError
+from ktui.adapters.groups.requests.connect_groups import PROTOCOL
+from ktui.adapters.topic_users.model import Check
+from ktui.adapters.topic_users.search import UserSearch
+from ktui.adapters.topic_users.sources import UserSources
 
 
 async def test_check_whether_mirror_maker_uses_a_topic_is_incomplete_if_topics_cannot_be_listed() -> None:

@@ -10,12 +10,12 @@ from typing import Any
 
 import pytest
 
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.connections.link import VersionRange
-from ktui._adapters.client.requests.describe_producers import ActiveProducer
-from ktui._adapters.common.errors import NoResponseError
-from ktui._adapters.transactions.diagnosis import PartitionProducer, diagnose
-from ktui._adapters.transactions.verdict import TransactionStatus, TransactionVerdict
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.link import VersionRange
+from ktui.adapters.client.requests.describe_producers import ActiveProducer
+from ktui.adapters.common.errors import NoResponseError
+from ktui.adapters.transactions.diagnosis import PartitionProducer, diagnose
+from ktui.adapters.transactions.verdict import TransactionStatus, TransactionVerdict
 from tests.adapters.client.connections.scripted_link import Sent, response
 
 METADATA = 3

@@ -10,22 +10,22 @@ from typing import Any
 
 import pytest
 
-from ktui._adapters.alerts import causes
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.cluster.coordinator_partition import coordinator_partition
-from ktui._adapters.cluster.model import ClusterSnapshot
-from ktui._adapters.groups.model import GroupDetail, GroupListing, GroupPartition, GroupType
-from ktui._adapters.groups.problems import GroupProblems
-from ktui._adapters.groups.snapshot import GroupsSnapshot
-from ktui._adapters.groups.waiting import WaitingGroups
-from ktui._adapters.live.problem_detector import ProblemDetector
-from ktui._adapters.live.state_publisher import ClusterState
-from ktui._adapters.problems.model import TRANSACTION_KINDS, Problem, ProblemKind, ProblemSubject, Severity
-from ktui._adapters.transactions import poller
-from ktui._adapters.transactions.model import NOT_SCANNED, TransactionsSnapshot
-from ktui._adapters.transactions.poller import TransactionPoller
-from ktui._adapters.transactions.problems import LATE_AFTER_S, MAX_LISTED_PARTITIONS
+from ktui.adapters.alerts import causes
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.cluster.coordinator_partition import coordinator_partition
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.groups.model import GroupDetail, GroupListing, GroupPartition, GroupType
+from ktui.adapters.groups.problems import GroupProblems
+from ktui.adapters.groups.snapshot import GroupsSnapshot
+from ktui.adapters.groups.waiting import WaitingGroups
+from ktui.adapters.live.problem_detector import ProblemDetector
+from ktui.adapters.live.state_publisher import ClusterState
+from ktui.adapters.problems.model import TRANSACTION_KINDS, Problem, ProblemKind, ProblemSubject, Severity
+from ktui.adapters.transactions import poller
+from ktui.adapters.transactions.model import NOT_SCANNED, TransactionsSnapshot
+from ktui.adapters.transactions.poller import TransactionPoller
+from ktui.adapters.transactions.problems import LATE_AFTER_S, MAX_LISTED_PARTITIONS
 from tests.adapters.changes.fake_admin import FakeAdmin, _FakePool
 from tests.adapters.changes.in_memory_transactions import InMemoryTransactions
 from tests.support.virtual_time import run_virtual

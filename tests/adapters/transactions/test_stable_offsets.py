@@ -3,7 +3,7 @@
 import asyncio
 import tracemalloc
 
-from ktui._adapters.transactions.stable_offsets import HeldRange, scan_offsets
+from ktui.adapters.transactions.stable_offsets import HeldRange, scan_offsets
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.in_memory_transactions import END, InMemoryTransactions
 from tests.tui.builders import topic

@@ -3,7 +3,7 @@
 import random
 import tracemalloc
 
-from ktui._adapters.transactions.unread_partitions import UnreadPartitions
+from ktui.adapters.transactions.unread_partitions import UnreadPartitions
 
 
 def unread(entries):

@@ -6,9 +6,9 @@ from dataclasses import replace
 
 import pytest
 
-from ktui._adapters.client.requests.describe_producers import ActiveProducer
-from ktui._adapters.client.requests.transactions import Transaction
-from ktui._adapters.transactions.verdict import CoordinatorReport, TransactionStatus, judge_transaction
+from ktui.adapters.client.requests.describe_producers import ActiveProducer
+from ktui.adapters.client.requests.transactions import Transaction
+from ktui.adapters.transactions.verdict import CoordinatorReport, TransactionStatus, judge_transaction
 
 HERE, ELSEWHERE = ("orders", 0), ("orders", 1)
 PRODUCER = ActiveProducer(7, 2, 0, 1_000, 12)

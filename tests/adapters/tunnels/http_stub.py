@@ -9,7 +9,7 @@ from contextlib import contextmanager
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from typing import Any
 
-from ktui._adapters.common.web_address import WebAddress, parse_web_address
+from ktui.adapters.common.web_address import WebAddress, parse_web_address
 
 
 class KeepAliveHandler(BaseHTTPRequestHandler):

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import psutil
 
-from ktui._adapters.client.connections.request_frames import RawRequest
+from ktui.adapters.client.connections.request_frames import RawRequest
 from tests.adapters.client.connections.stub import METADATA
 
 REQUEST = RawRequest(METADATA, 12, b"", is_flexible=True)

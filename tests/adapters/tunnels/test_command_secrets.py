@@ -6,9 +6,9 @@ import shlex
 
 import pytest
 
-from ktui._adapters.tunnels.command_secrets import mask_arguments
-from ktui._adapters.tunnels.parse import parse_via
-from ktui._adapters.tunnels.relay_process import last_line
+from ktui.adapters.tunnels.command_secrets import mask_arguments
+from ktui.adapters.tunnels.parse import parse_via
+from ktui.adapters.tunnels.relay_process import last_line
 
 
 @pytest.mark.parametrize(

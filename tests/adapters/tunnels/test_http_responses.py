@@ -10,15 +10,15 @@ from urllib.error import HTTPError
 
 import pytest
 
-from ktui._adapters.authentication.oauth import TokenError, TokenRejectedError
-from ktui._adapters.authentication.security import OAuthLogin
-from ktui._adapters.authentication.token_endpoint import fetch_oauth_token
-from ktui._adapters.common.errors import RequestError
-from ktui._adapters.common.secret import Secret
-from ktui._adapters.connectors.worker import ConnectRestClient
-from ktui._adapters.records.decoding.registry_client import RegistryClient, RegistryRejectedError
-from ktui._adapters.tunnels import http_responses
-from ktui._adapters.tunnels.http_responses import HttpFailure, classify_failure, rate_limit_for, retry_after_s
+from ktui.adapters.authentication.oauth import TokenError, TokenRejectedError
+from ktui.adapters.authentication.security import OAuthLogin
+from ktui.adapters.authentication.token_endpoint import fetch_oauth_token
+from ktui.adapters.common.errors import RequestError
+from ktui.adapters.common.secret import Secret
+from ktui.adapters.connectors.worker import ConnectRestClient
+from ktui.adapters.records.decoding.registry_client import RegistryClient, RegistryRejectedError
+from ktui.adapters.tunnels import http_responses
+from ktui.adapters.tunnels.http_responses import HttpFailure, classify_failure, rate_limit_for, retry_after_s
 from tests.adapters.tunnels.http_stub import serving
 
 TOKEN = {"access_token": "t"}

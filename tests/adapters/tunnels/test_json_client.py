@@ -11,12 +11,12 @@ from urllib.error import HTTPError
 
 import pytest
 
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.records.decoding.registry_client import RegistryError
-from ktui._adapters.schemas.subjects import SubjectRegistry
-from ktui._adapters.tunnels.json_client import JsonHttpClient
-from ktui._adapters.tunnels.parse import parse_via
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.records.decoding.registry_client import RegistryError
+from ktui.adapters.schemas.subjects import SubjectRegistry
+from ktui.adapters.tunnels.json_client import JsonHttpClient
+from ktui.adapters.tunnels.parse import parse_via
 from tests.adapters.tunnels.http_stub import serving
 from tests.support.network.proxies import Socks
 

@@ -10,15 +10,15 @@ from urllib.error import HTTPError
 
 import pytest
 
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.login_backoff import LoginBackoff
-from ktui._adapters.common.web_address import parse_web_address
-from ktui._adapters.tunnels import login_gate
-from ktui._adapters.tunnels.json_client import JsonHttpClient
-from ktui._adapters.tunnels.parse import parse_via
-from ktui._adapters.tunnels.proxies import Proxy
-from ktui._adapters.tunnels.ssh import SshTunnel
-from ktui._adapters.tunnels.tunnel import TunnelError
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.login_backoff import LoginBackoff
+from ktui.adapters.common.web_address import parse_web_address
+from ktui.adapters.tunnels import login_gate
+from ktui.adapters.tunnels.json_client import JsonHttpClient
+from ktui.adapters.tunnels.parse import parse_via
+from ktui.adapters.tunnels.proxies import Proxy
+from ktui.adapters.tunnels.ssh import SshTunnel
+from ktui.adapters.tunnels.tunnel import TunnelError
 from tests.support.network.proxies import HttpConnect, Socks
 
 MINUTE, DAY = 60, 86_400

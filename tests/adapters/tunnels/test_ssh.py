@@ -12,12 +12,12 @@ from pathlib import Path
 
 import pytest
 
-from ktui._adapters.authentication.security import Security
-from ktui._adapters.client.connections.connection import Connection, ConnectionOpener
-from ktui._adapters.client.connections.lane import Lane
-from ktui._adapters.client.connections.pool import BrokerPool
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.errors import (
+from ktui.adapters.authentication.security import Security
+from ktui.adapters.client.connections.connection import Connection, ConnectionOpener
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import (
     AllAddressesFailedError,
     ConfigError,
     ConnectError,
@@ -25,10 +25,10 @@ from ktui._adapters.common.errors import (
     ConnectStep,
     FailureKind,
 )
-from ktui._adapters.tunnels.parse import parse_via
-from ktui._adapters.tunnels.tunnel import TunnelError
-from ktui._adapters.tunnels.web import create_opener
-from ktui._adapters.zookeeper.connection import port_check
+from ktui.adapters.tunnels.parse import parse_via
+from ktui.adapters.tunnels.tunnel import TunnelError
+from ktui.adapters.tunnels.web import create_opener
+from ktui.adapters.zookeeper.connection import port_check
 from tests.adapters.client.connections.stub import METADATA, Stub, running
 from tests.adapters.tunnels.route_helpers import REQUEST, children
 from tests.support.network import sshd
@@ -182,8 +182,8 @@ async def test_ssh_prompts_to_confirm_a_new_host_key(server: Sshd, tmp_path: Pat
 async def connect_with_terminal_prompt(server: Sshd, prompt: str, reply: str) -> None:
     """Answer a single prompt, then connect through the tunnel to the SSH server itself."""
     script = f"""
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.tunnels.parse import parse_via
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.tunnels.parse import parse_via
 route = parse_via({server.via!r})
 route.log_in()
 route.log_in()

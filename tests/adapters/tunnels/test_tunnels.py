@@ -18,16 +18,16 @@ from urllib.error import URLError
 import psutil
 import pytest
 
-from ktui._adapters.authentication.client_properties import parse_security
-from ktui._adapters.authentication.security import Security
-from ktui._adapters.client.connections import socket_opener
-from ktui._adapters.client.connections.connection import ConnectionOpener
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.errors import ConfigError, ConnectError, ConnectionLostError, ConnectStep
-from ktui._adapters.rates.sampling.broker_counters import MetricsEndpoint
-from ktui._adapters.tunnels.parse import parse_via
-from ktui._adapters.tunnels.tunnel import TunnelError
-from ktui._adapters.tunnels.web import create_opener
+from ktui.adapters.authentication.client_properties import parse_security
+from ktui.adapters.authentication.security import Security
+from ktui.adapters.client.connections import socket_opener
+from ktui.adapters.client.connections.connection import ConnectionOpener
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import ConfigError, ConnectError, ConnectionLostError, ConnectStep
+from ktui.adapters.rates.sampling.broker_counters import MetricsEndpoint
+from ktui.adapters.tunnels.parse import parse_via
+from ktui.adapters.tunnels.tunnel import TunnelError
+from ktui.adapters.tunnels.web import create_opener
 from tests.adapters.client.connections.stub import METADATA, Stub, running
 from tests.adapters.client.connections.tls_stubs import TRUST, server
 from tests.adapters.rates.sample_metrics import STRIMZI
@@ -188,9 +188,9 @@ async def test_tunnel_command_and_its_children_are_killed_when_the_connection_cl
 def test_no_tunnel_process_outlives_a_killed_ktui(tmp_path: Path) -> None:
     script = textwrap.dedent("""
         import sys, time
-        from ktui._adapters.common.addresses import Address
-        from ktui._adapters.tunnels.watchdog import ProcessWatchdog
-        from ktui._adapters.tunnels.parse import parse_via
+        from ktui.adapters.common.addresses import Address
+        from ktui.adapters.tunnels.watchdog import ProcessWatchdog
+        from ktui.adapters.tunnels.parse import parse_via
         route = parse_via("sh -c 'trap : HUP; sleep 1000.75 & echo $!; wait' {host} {port}")
         sockets = [route.open(Address("a", 1), 5) for _ in range(2)]
         print(*(sock.recv(20).decode().strip() for sock in sockets), ProcessWatchdog.instance().directory, flush=True)

@@ -7,8 +7,8 @@ from urllib.error import URLError
 
 import pytest
 
-from ktui._adapters.tunnels.tunnel import Tunnel, TunnelError
-from ktui._adapters.tunnels.web import create_opener
+from ktui.adapters.tunnels.tunnel import Tunnel, TunnelError
+from ktui.adapters.tunnels.web import create_opener
 
 
 class DroppingTunnel(Tunnel):

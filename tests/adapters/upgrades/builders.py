@@ -6,15 +6,15 @@ import shlex
 from collections.abc import Mapping
 from typing import Any
 
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.connections.link import VersionRange
-from ktui._adapters.client.requests.api_versions import ApiVersions
-from ktui._adapters.client.requests.config_values import ConfigSource, ConfigValue
-from ktui._adapters.polling.releases import _BROKER_MARKS, _CONTROLLER_MARKS, _CORE_APIS, _VOTE
-from ktui._adapters.upgrades.facts import Node, UpgradeFacts
-from ktui._adapters.upgrades.findings import UpgradeReport
-from ktui._adapters.upgrades.levels import parse_release
-from ktui._adapters.upgrades.report import build_report
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.link import VersionRange
+from ktui.adapters.client.requests.api_versions import ApiVersions
+from ktui.adapters.client.requests.config_values import ConfigSource, ConfigValue
+from ktui.adapters.polling.releases import _BROKER_MARKS, _CONTROLLER_MARKS, _CORE_APIS, _VOTE
+from ktui.adapters.upgrades.facts import Node, UpgradeFacts
+from ktui.adapters.upgrades.findings import UpgradeReport
+from ktui.adapters.upgrades.levels import parse_release
+from ktui.adapters.upgrades.report import build_report
 
 
 def api_ranges(

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.polling.releases import metadata_version_text
-from ktui._adapters.upgrades.levels import (
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.polling.releases import metadata_version_text
+from ktui.adapters.upgrades.levels import (
     LEVELS,
     NEWEST,
     is_reversible,

@@ -6,8 +6,8 @@ import json
 from http.server import BaseHTTPRequestHandler, HTTPServer
 from threading import Thread
 
-from ktui._adapters.rates.sampling.broker_counters import MetricsEndpoint
-from ktui._adapters.upgrades.request_metrics import JOLOKIA_REQUEST, parse_request_metrics
+from ktui.adapters.rates.sampling.broker_counters import MetricsEndpoint
+from ktui.adapters.upgrades.request_metrics import JOLOKIA_REQUEST, parse_request_metrics
 
 
 def test_request_metrics_are_ignored_if_the_api_version_is_missing_or_the_count_is_zero() -> None:

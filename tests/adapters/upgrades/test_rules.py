@@ -8,14 +8,14 @@ from typing import Any
 
 import pytest
 
-from ktui._adapters.client.requests.config_values import ConfigSource, ConfigSynonym
-from ktui._adapters.cluster.model import Broker, BrokerState, ClusterSnapshot, Migration, Quorum
-from ktui._adapters.cluster.topics import TopicMap
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.upgrades.facts import ClientRequests, Evidence, UpgradeFacts
-from ktui._adapters.upgrades.levels import Release
-from ktui._adapters.upgrades.report import build_report
-from ktui._adapters.upgrades.rules import RULES
+from ktui.adapters.client.requests.config_values import ConfigSource, ConfigSynonym
+from ktui.adapters.cluster.model import Broker, BrokerState, ClusterSnapshot, Migration, Quorum
+from ktui.adapters.cluster.topics import TopicMap
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.upgrades.facts import ClientRequests, Evidence, UpgradeFacts
+from ktui.adapters.upgrades.levels import Release
+from ktui.adapters.upgrades.report import build_report
+from ktui.adapters.upgrades.rules import RULES
 from tests.adapters.upgrades.builders import configs, facts, node, report
 from tests.tui.builders import topic
 

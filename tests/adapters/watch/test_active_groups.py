@@ -7,15 +7,15 @@ from pathlib import Path
 
 import pytest
 
-from ktui._adapters.cluster.model import ClusterSnapshot
-from ktui._adapters.groups.activity.ledger import DELETED_AFTER_S
-from ktui._adapters.groups.health import ABANDONED_S
-from ktui._adapters.groups.model import GroupDescription
-from ktui._adapters.groups.reading import GroupReport
-from ktui._adapters.groups.snapshot import GroupsSnapshot
-from ktui._adapters.groups.store import GroupStore
-from ktui._adapters.watch.active_groups import ActiveGroups
-from ktui._adapters.watch.state_store import WatchStateStore
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.groups.activity.ledger import DELETED_AFTER_S
+from ktui.adapters.groups.health import ABANDONED_S
+from ktui.adapters.groups.model import GroupDescription
+from ktui.adapters.groups.reading import GroupReport
+from ktui.adapters.groups.snapshot import GroupsSnapshot
+from ktui.adapters.groups.store import GroupStore
+from ktui.adapters.watch.active_groups import ActiveGroups
+from ktui.adapters.watch.state_store import WatchStateStore
 from tests.adapters.groups.problem_builders import NOW, detail, view
 
 

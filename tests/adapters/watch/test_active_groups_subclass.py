@@ -5,8 +5,8 @@ from unittest.mock import Mock
 
 import pytest
 
-from ktui._adapters.live.state_publisher import ClusterState
-from ktui._adapters.watch.active_groups import ActiveGroups
+from ktui.adapters.live.state_publisher import ClusterState
+from ktui.adapters.watch.active_groups import ActiveGroups
 from tests.support.patience import PATIENCE_S
 
 

@@ -13,22 +13,22 @@ from pathlib import Path
 
 import pytest
 
-from ktui._adapters.alerts.model import Alert
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.common.errors import AllAddressesFailedError, ConnectError, ConnectStep
-from ktui._adapters.common.secret import Secret
-from ktui._adapters.common.web_address import parse_web_address
-from ktui._adapters.tunnels import login_gate
-from ktui._adapters.tunnels.json_client import JsonHttpClient
-from ktui._adapters.watch import supervisor
-from ktui._adapters.watch.auth_failures import (
+from ktui.adapters.alerts.model import Alert
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.errors import AllAddressesFailedError, ConnectError, ConnectStep
+from ktui.adapters.common.secret import Secret
+from ktui.adapters.common.web_address import parse_web_address
+from ktui.adapters.tunnels import login_gate
+from ktui.adapters.tunnels.json_client import JsonHttpClient
+from ktui.adapters.watch import supervisor
+from ktui.adapters.watch.auth_failures import (
     AuthFailureStore,
     ConnectAuthTracker,
     failed_before_authentication,
 )
-from ktui._adapters.watch.day import HealthState, read_health_history
-from ktui._adapters.watch.state_store import WatchStateStore
-from ktui._adapters.watch.watcher import ClusterWatcher, WatchConfig
+from ktui.adapters.watch.day import HealthState, read_health_history
+from ktui.adapters.watch.state_store import WatchStateStore
+from ktui.adapters.watch.watcher import ClusterWatcher, WatchConfig
 from tests.adapters.client.connections.authenticating_cluster import Cluster
 from tests.adapters.client.connections.sasl_stubs import PLAIN
 from tests.adapters.client.connections.stub import running
@@ -132,7 +132,7 @@ async def test_restarted_watcher_does_not_retry_rejected_credentials_or_resend_t
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(supervisor, "RELOAD_INTERVAL_S", 0.05)
-    monkeypatch.setattr("ktui._adapters.watch.auth_failures.LOGIN_BACKOFFS_S", (3_600.0, 3_600.0))
+    monkeypatch.setattr("ktui.adapters.watch.auth_failures.LOGIN_BACKOFFS_S", (3_600.0, 3_600.0))
     cluster, file, alerts = Cluster("right", brokers=3), tmp_path / "client.properties", list[Alert]()
     await asyncio.to_thread(file.write_text, PLAIN)
     async with running(*cluster.nodes):

@@ -7,8 +7,8 @@ from pathlib import Path
 
 import pytest
 
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.watch.day import (
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.watch.day import (
     DAY_S,
     FILE,
     MAX_GAP_S,
@@ -17,7 +17,7 @@ from ktui._adapters.watch.day import (
     HealthState,
     read_health_history,
 )
-from ktui._adapters.watch.state_store import WatchStateStore
+from ktui.adapters.watch.state_store import WatchStateStore
 
 
 def test_health_history_has_gaps_only_for_times_when_no_watcher_was_running() -> None:

@@ -10,8 +10,8 @@ from typing import Final
 
 import pytest
 
-from ktui._adapters.common.errors import NoResponseError
-from ktui._adapters.groups.model import (
+from ktui.adapters.common.errors import NoResponseError
+from ktui.adapters.groups.model import (
     GroupDescription,
     GroupDetail,
     GroupPartition,
@@ -19,11 +19,11 @@ from ktui._adapters.groups.model import (
     Member,
     PartitionOffset,
 )
-from ktui._adapters.groups.poller import GroupPoller
-from ktui._adapters.groups.problems import assess_group
-from ktui._adapters.groups.snapshot import GroupInterest
-from ktui._adapters.groups.unread import FirstRecord
-from ktui._adapters.problems.limits import NO_LIMITS, ProblemLimits
+from ktui.adapters.groups.poller import GroupPoller
+from ktui.adapters.groups.problems import assess_group
+from ktui.adapters.groups.snapshot import GroupInterest
+from ktui.adapters.groups.unread import FirstRecord
+from ktui.adapters.problems.limits import NO_LIMITS, ProblemLimits
 from tests.support.pager import simulation
 from tests.support.pager.recording import RecordedCluster
 from tests.support.pager.simulation import replay

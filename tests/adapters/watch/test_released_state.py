@@ -5,8 +5,8 @@ from __future__ import annotations
 import shutil
 from pathlib import Path
 
-from ktui._adapters.problems.model import Problem, ProblemImpact, ProblemKind, ProblemSubject, Severity
-from ktui._adapters.watch.state_store import WatchStateStore
+from ktui.adapters.problems.model import Problem, ProblemImpact, ProblemKind, ProblemSubject, Severity
+from ktui.adapters.watch.state_store import WatchStateStore
 from tests.adapters.watch.scripted_watcher import Pager, ScriptedWatcher, with_problems
 from tests.tui.builders import NOW
 

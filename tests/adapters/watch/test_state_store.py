@@ -2,7 +2,7 @@
 
 import pytest
 
-from ktui._adapters.watch.state_store import WatchStateStore
+from ktui.adapters.watch.state_store import WatchStateStore
 
 
 @pytest.mark.parametrize("damaged", ['{"index": 1e999}', '{"index": null}', "{}", '{"ind'])

@@ -14,11 +14,11 @@ from pathlib import Path
 
 import pytest
 
-from ktui._adapters.alerts.model import Alert
-from ktui._adapters.alerts.receivers import Receiver
-from ktui._adapters.cluster.model import BrokerState, ClusterSnapshot
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.connectors.model import (
+from ktui.adapters.alerts.model import Alert
+from ktui.adapters.alerts.receivers import Receiver
+from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.connectors.model import (
     FAILED,
     RUNNING,
     SINK,
@@ -26,12 +26,12 @@ from ktui._adapters.connectors.model import (
     ConnectorsSnapshot,
     ConnectorTask,
 )
-from ktui._adapters.groups.model import LagStatus
-from ktui._adapters.live.state_publisher import ClusterState
-from ktui._adapters.problems.model import Problem, ProblemKind, ProblemSubject, Severity
-from ktui._adapters.watch.day import HealthState, read_health_history
-from ktui._adapters.watch.state_store import WatchStateStore
-from ktui._adapters.watch.watcher import ClusterWatcher
+from ktui.adapters.groups.model import LagStatus
+from ktui.adapters.live.state_publisher import ClusterState
+from ktui.adapters.problems.model import Problem, ProblemKind, ProblemSubject, Severity
+from ktui.adapters.watch.day import HealthState, read_health_history
+from ktui.adapters.watch.state_store import WatchStateStore
+from ktui.adapters.watch.watcher import ClusterWatcher
 from tests.adapters.watch.scripted_watcher import Pager, ScriptedWatcher, failed_disks, with_problems
 from tests.support.patience import PATIENCE_S
 from tests.support.virtual_time import run_virtual

@@ -5,11 +5,11 @@ from collections.abc import AsyncIterator, Callable
 
 import pytest
 
-from ktui._adapters.cluster.events import ClusterIdentified
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.zookeeper import source as source_module
-from ktui._adapters.zookeeper.connection.ensemble import Ensemble
-from ktui._adapters.zookeeper.source import ZooKeeperSource
+from ktui.adapters.cluster.events import ClusterIdentified
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.zookeeper import source as source_module
+from ktui.adapters.zookeeper.connection.ensemble import Ensemble
+from ktui.adapters.zookeeper.source import ZooKeeperSource
 from tests.adapters.zookeeper.tree import Tree
 from tests.adapters.zookeeper.watched import Watched
 
@@ -33,8 +33,8 @@ async def start(tree: Tree, monkeypatch: pytest.MonkeyPatch) -> AsyncIterator[Ca
     monkeypatch.setattr(source_module, "RESPONSE_TIMEOUT_S", 0.2)
     monkeypatch.setattr(source_module, "CHECK_INTERVAL_S", 0.02)
     monkeypatch.setattr(source_module, "RETRY_INTERVAL_S", 0.05)
-    monkeypatch.setattr("ktui._adapters.zookeeper.members_follower.FULL_READ_INTERVAL_S", 0.1)
-    monkeypatch.setattr("ktui._adapters.zookeeper.topics.topics_follower.JITTER_S", 0.01)
+    monkeypatch.setattr("ktui.adapters.zookeeper.members_follower.FULL_READ_INTERVAL_S", 0.1)
+    monkeypatch.setattr("ktui.adapters.zookeeper.topics.topics_follower.JITTER_S", 0.01)
     tasks: list[asyncio.Task[None]] = []
 
     def begin(*, protocol: str = "PLAINTEXT", expected_cluster_id: str | None = None) -> Watched:

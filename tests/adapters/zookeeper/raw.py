@@ -5,7 +5,7 @@ from __future__ import annotations
 import struct
 from collections.abc import Iterable
 
-from ktui._adapters.zookeeper.connection.wire import ZNode
+from ktui.adapters.zookeeper.connection.wire import ZNode
 
 
 def stat(node: ZNode) -> bytes:

@@ -8,9 +8,9 @@ import struct
 from types import TracebackType
 from typing import Self
 
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.zookeeper.connection.ensemble import Ensemble
-from ktui._adapters.zookeeper.connection.wire import NO_AUTH, NO_NODE, ZNode
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.zookeeper.connection.ensemble import Ensemble
+from ktui.adapters.zookeeper.connection.wire import NO_AUTH, NO_NODE, ZNode
 from tests.adapters.zookeeper.raw import got_data, got_names, multi_read_response, stat
 from tests.adapters.zookeeper.tree import Tree
 

@@ -6,7 +6,7 @@ from collections.abc import Callable, Mapping
 
 import pytest
 
-from ktui._adapters.cluster.events import (
+from ktui.adapters.cluster.events import (
     SENSITIVE,
     AclsChanged,
     BrokersChanged,
@@ -14,11 +14,11 @@ from ktui._adapters.cluster.events import (
     FeaturesChanged,
     TopicsReplaced,
 )
-from ktui._adapters.zookeeper.acl_branch import AclBranch
-from ktui._adapters.zookeeper.config_branch import ConfigBranch
-from ktui._adapters.zookeeper.connection.protocol import SessionState
-from ktui._adapters.zookeeper.connection.wire import NO_NODE, ZNode
-from ktui._adapters.zookeeper.decode import UnreadableNodeError
+from ktui.adapters.zookeeper.acl_branch import AclBranch
+from ktui.adapters.zookeeper.config_branch import ConfigBranch
+from ktui.adapters.zookeeper.connection.protocol import SessionState
+from ktui.adapters.zookeeper.connection.wire import NO_NODE, ZNode
+from ktui.adapters.zookeeper.decode import UnreadableNodeError
 from tests.adapters.zookeeper.tree import Tree
 from tests.adapters.zookeeper.watched import Watched
 

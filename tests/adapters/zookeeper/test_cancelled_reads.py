@@ -7,10 +7,10 @@ from unittest.mock import AsyncMock, MagicMock
 
 import pytest
 
-from ktui._adapters.client.connections.blocking.policy import Reach
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.common.addresses import parse_addresses
-from ktui._adapters.zookeeper.configs.reader import TopicConfigReader
+from ktui.adapters.client.connections.blocking.policy import Reach
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.addresses import parse_addresses
+from ktui.adapters.zookeeper.configs.reader import TopicConfigReader
 
 
 @pytest.mark.parametrize("method", ["changed_topics", "controller_znode", "registered_brokers"])

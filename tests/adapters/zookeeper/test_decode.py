@@ -2,7 +2,7 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._adapters.zookeeper.decode import (
+from ktui.adapters.zookeeper.decode import (
     ControllerNode,
     FeatureNode,
     MigrationNode,

@@ -2,8 +2,8 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._adapters.zookeeper import interned
-from ktui._adapters.zookeeper.interned import Interned
+from ktui.adapters.zookeeper import interned
+from ktui.adapters.zookeeper.interned import Interned
 
 
 def test_interning_cache_reuses_computed_values_and_stays_within_its_size_limit(

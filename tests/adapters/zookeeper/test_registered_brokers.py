@@ -2,10 +2,10 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._adapters.cluster.model import Broker, BrokerState
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.zookeeper.decode import UnreadableNodeError
-from ktui._adapters.zookeeper.registered_brokers import (
+from ktui.adapters.cluster.model import Broker, BrokerState
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.zookeeper.decode import UnreadableNodeError
+from ktui.adapters.zookeeper.registered_brokers import (
     AdvertisedEndpoint,
     BrokerNode,
     parse_broker_registration,

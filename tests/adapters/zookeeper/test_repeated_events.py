@@ -2,9 +2,9 @@ from __future__ import annotations
 
 import asyncio
 
-from ktui._adapters.cluster.events import ClusterEvent, TopicsReplaced
-from ktui._adapters.live.supervision import supervise
-from ktui._adapters.zookeeper.source import ZooKeeperSource
+from ktui.adapters.cluster.events import ClusterEvent, TopicsReplaced
+from ktui.adapters.live.supervision import supervise
+from ktui.adapters.zookeeper.source import ZooKeeperSource
 from tests.adapters.zookeeper.conftest import ENSEMBLE
 from tests.adapters.zookeeper.tree import Tree
 from tests.support.patience import PATIENCE_S

@@ -11,14 +11,14 @@ from pathlib import Path
 
 import pytest
 
-from ktui._adapters.common.errors import ConnectError, ConnectStep
-from ktui._adapters.zookeeper.cluster_lookup import look_up_cluster
-from ktui._adapters.zookeeper.connection.protocol import SessionState
-from ktui._adapters.zookeeper.connection.session import KazooSession
-from ktui._adapters.zookeeper.connection.zk_config import NO_ZK_CONFIG, ZkConfig
-from ktui._compat.retired.zookeeper import parse_zk_config
+from ktui.adapters.common.errors import ConnectError, ConnectStep
+from ktui.adapters.zookeeper.cluster_lookup import look_up_cluster
+from ktui.adapters.zookeeper.connection.protocol import SessionState
+from ktui.adapters.zookeeper.connection.session import KazooSession
+from ktui.adapters.zookeeper.connection.zk_config import NO_ZK_CONFIG, ZkConfig
 from tests.adapters.zookeeper.server import FakeServer
 from tests.adapters.zookeeper.tree import Tree
+from tests.support.leftovers.zookeeper import parse_zk_config
 
 CERTIFICATES = Path(__file__).parents[2] / "support" / "certificates"
 CA_FILE = CERTIFICATES / "authority.pem"

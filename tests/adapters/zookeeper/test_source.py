@@ -5,7 +5,7 @@ from collections.abc import Callable, Sequence
 
 import pytest
 
-from ktui._adapters.cluster.events import (
+from ktui.adapters.cluster.events import (
     AclsChanged,
     BrokersChanged,
     ClusterIdentified,
@@ -17,11 +17,11 @@ from ktui._adapters.cluster.events import (
     SourceState,
     TopicsReplaced,
 )
-from ktui._adapters.cluster.model import Broker, BrokerState, Controller, Migration, Mode
-from ktui._adapters.cluster.partitions import NO_LEADER, NOT_LOADED, Partition
-from ktui._adapters.common.errors import ConnectError, ConnectStep
-from ktui._adapters.zookeeper.connection.protocol import SessionState
-from ktui._adapters.zookeeper.topics.topic_records import NODES_PER_REQUEST
+from ktui.adapters.cluster.model import Broker, BrokerState, Controller, Migration, Mode
+from ktui.adapters.cluster.partitions import NO_LEADER, NOT_LOADED, Partition
+from ktui.adapters.common.errors import ConnectError, ConnectStep
+from ktui.adapters.zookeeper.connection.protocol import SessionState
+from ktui.adapters.zookeeper.topics.topic_records import NODES_PER_REQUEST
 from tests.adapters.zookeeper.tree import Tree
 from tests.adapters.zookeeper.watched import Watched
 from tests.support.patience import PATIENCE_S

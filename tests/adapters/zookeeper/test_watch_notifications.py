@@ -9,10 +9,10 @@ from collections.abc import Callable, Collection
 
 import pytest
 
-from ktui._adapters.cluster.events import TopicsReplaced
-from ktui._adapters.cluster.partitions import NOT_LOADED, partitions
-from ktui._adapters.zookeeper.connection.protocol import SessionState
-from ktui._adapters.zookeeper.topics.pipeline import MAX_IN_FLIGHT
+from ktui.adapters.cluster.events import TopicsReplaced
+from ktui.adapters.cluster.partitions import NOT_LOADED, partitions
+from ktui.adapters.zookeeper.connection.protocol import SessionState
+from ktui.adapters.zookeeper.topics.pipeline import MAX_IN_FLIGHT
 from tests.adapters.zookeeper.tree import WRITTEN_AT_MS, Tree
 from tests.adapters.zookeeper.watched import Watched
 
@@ -32,7 +32,7 @@ async def tree() -> Tree:
 @pytest.fixture
 async def big(tree: Tree, start: Callable[..., Watched], monkeypatch: pytest.MonkeyPatch) -> Watched:
     """Return a source with 2,000 partitions loaded and periodic full reads disabled."""
-    monkeypatch.setattr("ktui._adapters.zookeeper.members_follower.FULL_READ_INTERVAL_S", 1_000)
+    monkeypatch.setattr("ktui.adapters.zookeeper.members_follower.FULL_READ_INTERVAL_S", 1_000)
     for number in range(TOPICS):
         tree.topic(f"t{number:03}", [(1, 2, 3)] * ROWS)
     watched = start()

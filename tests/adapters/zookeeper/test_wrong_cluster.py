@@ -2,7 +2,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
-from ktui._adapters.cluster.events import BrokersChanged, TopicsReplaced
+from ktui.adapters.cluster.events import BrokersChanged, TopicsReplaced
 from tests.adapters.zookeeper.tree import Tree
 from tests.adapters.zookeeper.watched import Watched
 

@@ -8,11 +8,11 @@ import time
 from collections import Counter
 from collections.abc import Callable, Sequence
 
-from ktui._adapters.common.errors import AuthorizationError, ConnectError, ConnectStep, NoResponseError
-from ktui._adapters.zookeeper.connection.ensemble import Ensemble
-from ktui._adapters.zookeeper.connection.protocol import SessionState
-from ktui._adapters.zookeeper.connection.wire import NO_AUTH, NO_NODE, ZNode, build_multi_read_response
-from ktui._adapters.zookeeper.connection.zk_config import ZkConfig
+from ktui.adapters.common.errors import AuthorizationError, ConnectError, ConnectStep, NoResponseError
+from ktui.adapters.zookeeper.connection.ensemble import Ensemble
+from ktui.adapters.zookeeper.connection.protocol import SessionState
+from ktui.adapters.zookeeper.connection.wire import NO_AUTH, NO_NODE, ZNode, build_multi_read_response
+from ktui.adapters.zookeeper.connection.zk_config import ZkConfig
 from tests.adapters.zookeeper.raw import got_data
 
 WRITTEN_AT_MS = 1_700_000_000_000

@@ -6,9 +6,9 @@ import asyncio
 from collections.abc import Callable, Sequence
 from typing import TypeVar
 
-from ktui._adapters.cluster.events import ClusterEvent, SourceState, TopicsReplaced, TopicState
-from ktui._adapters.cluster.partitions import Partition, partitions
-from ktui._adapters.zookeeper.source import ZooKeeperSource
+from ktui.adapters.cluster.events import ClusterEvent, SourceState, TopicsReplaced, TopicState
+from ktui.adapters.cluster.partitions import Partition, partitions
+from ktui.adapters.zookeeper.source import ZooKeeperSource
 from tests.adapters.zookeeper.tree import FakeSession, Tree
 from tests.support.patience import PATIENCE_S
 

@@ -9,7 +9,7 @@ from uuid import UUID
 
 from kio.serial import entity_reader
 
-from ktui._adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.codec import ApiKey
 from tests.adapters.client.connections.scripted_link import response
 from tests.benchmarks.counted.inside.lockstep import EPOCH
 from tests.benchmarks.counted.logs import GrowingLog, StoredLog, WrittenLog

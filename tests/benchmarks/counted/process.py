@@ -10,6 +10,7 @@ import subprocess
 import termios
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack, closing, contextmanager
+from functools import cache
 from pathlib import Path
 from select import select
 from tempfile import TemporaryDirectory
@@ -19,7 +20,6 @@ import pyte
 
 from tests.benchmarks.counted.brokers import BusyCluster
 from tests.benchmarks.counted.network import Network
-from tests.tools.ktui_at import ROOT
 
 Mode = Literal["calls", "instructions", "functions"]
 """What a process counts. Counting calls takes instructions, so those need a run of their own."""
@@ -34,7 +34,6 @@ REAL_LIMIT_S: Final = 900
 """The time after which a process that does not become idle is considered hung."""
 _VALGRIND: Final = ("valgrind", "--tool=cachegrind", "--cache-sim=no", "--log-file=valgrind.log")
 _ENVIRONMENT: Final = {
-    "PYTHONPATH": str(ROOT),
     "PYTHONHASHSEED": "0",
     "LC_ALL": "C.UTF-8",
     "TERM": "xterm-256color",
@@ -44,6 +43,13 @@ _ENVIRONMENT: Final = {
     # Valgrind would count one instruction for each byte that `rep movsb` copies.
     "GLIBC_TUNABLES": "glibc.cpu.hwcaps=-ERMS",
 }
+
+
+@cache
+def _checkout(python: Path) -> str:
+    """Return the checkout of an interpreter's ktui, whose own workloads know the names of that version."""
+    found = subprocess.check_output([python, "-Pc", "import ktui; print(ktui.__file__)"], env={}, text=True)
+    return str(Path(found.strip()).parents[2])
 
 
 class ScenarioError(Exception):
@@ -75,7 +81,12 @@ class Process(ExitStack):
         with channel, (self.home / "output").open("w") as output:
             child = subprocess.Popen(
                 [*wrapper, self._python, "-Pm", f"{__package__}.inside", str(channel.fileno()), self._mode],
-                env={**_ENVIRONMENT, "HOME": str(self.home), "PATH": os.environ["PATH"]},
+                env={
+                    **_ENVIRONMENT,
+                    "PYTHONPATH": _checkout(self._python),
+                    "HOME": str(self.home),
+                    "PATH": os.environ["PATH"],
+                },
                 cwd=self.home,
                 stdin=terminal,
                 stdout=output if is_piped else terminal,

@@ -11,7 +11,7 @@ from collections.abc import Callable, Mapping
 from pathlib import Path
 from typing import Final
 
-from ktui._adapters.sandbox.spec import SandboxMode
+from ktui.adapters.sandbox.spec import SandboxMode
 from tests.benchmarks.peers import baselines, broker_cpu, commands, consoles, exporters, fan_out, remote
 from tests.benchmarks.peers.clusters import BENCH_CLUSTERS, BenchCluster
 from tests.benchmarks.peers.curves import CURVES, chart_svg

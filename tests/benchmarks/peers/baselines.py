@@ -12,9 +12,9 @@ from collections.abc import Sequence
 from dataclasses import replace
 from typing import Final
 
-from ktui._adapters.tunnels.parse import parse_via
-from ktui._adapters.zookeeper.connection.zk_config import NO_ZK_CONFIG, ZkConfig
-from ktui._tui.tty.terminal import tune_for_responsiveness
+from ktui.adapters.tunnels.parse import parse_via
+from ktui.adapters.zookeeper.connection.zk_config import NO_ZK_CONFIG, ZkConfig
+from ktui.tui.tty.terminal import tune_for_responsiveness
 from tests.benchmarks.peers.clusters import BenchCluster
 from tests.benchmarks.peers.commands import SEARCHED, listings, tail
 from tests.benchmarks.peers.figures import BASELINE, Figures

@@ -9,8 +9,8 @@ from contextlib import contextmanager
 from pathlib import Path
 from typing import Final
 
-from ktui._adapters.sandbox.cluster import Sandbox
-from ktui._adapters.sandbox.spec import SandboxMode, SandboxSpec
+from ktui.adapters.sandbox.cluster import Sandbox
+from ktui.adapters.sandbox.spec import SandboxMode, SandboxSpec
 from tests.integration.offset_commits import commit
 from tests.support.clients.independent import Librdkafka
 from tests.support.clusters.broker_probe import BrokerProbe

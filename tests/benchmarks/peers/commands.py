@@ -11,7 +11,7 @@ from typing import Any, Final
 
 from confluent_kafka import Producer
 
-from ktui._adapters.sandbox.spec import SandboxMode
+from ktui.adapters.sandbox.spec import SandboxMode
 from tests.benchmarks.peers.clusters import BenchCluster
 from tests.benchmarks.peers.figures import Figures
 from tests.benchmarks.peers.runs import WAIT_S, Command, Words, in_parallel, time_interleaved

@@ -6,12 +6,12 @@ import random
 import struct
 from typing import Final
 
-from ktui._adapters.client.protocol.primitive_types import uvarint_bytes
-from ktui._adapters.client.requests.offsets.table import EndOffsets
-from ktui._adapters.client.requests.offsets.template import RepeatedResponses
-from ktui._adapters.client.requests.offsets.wire import MAX_PARTITIONS_PER_REQUEST, offsets_format
-from ktui._adapters.common.steps import run_steps_sync
-from ktui._adapters.rates.sampling.offsets_channel import LeaderOffsetsRequest
+from ktui.adapters.client.protocol.primitive_types import uvarint_bytes
+from ktui.adapters.client.requests.offsets.table import EndOffsets
+from ktui.adapters.client.requests.offsets.template import RepeatedResponses
+from ktui.adapters.client.requests.offsets.wire import MAX_PARTITIONS_PER_REQUEST, offsets_format
+from ktui.adapters.common.steps import run_steps_sync
+from ktui.adapters.rates.sampling.offsets_channel import LeaderOffsetsRequest
 
 PARTITIONS: Final = 200_000
 REQUESTS: Final = PARTITIONS // MAX_PARTITIONS_PER_REQUEST

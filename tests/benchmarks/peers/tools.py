@@ -13,11 +13,11 @@ from pathlib import Path
 from typing import Final
 
 from ktui import __version__
-from ktui._adapters.sandbox.artifacts.downloads import class_path, ensure_jars
-from ktui._adapters.sandbox.artifacts.java import find_java
-from ktui._adapters.sandbox.errors import SandboxError
-from ktui._adapters.sandbox.locked_jars import RELEASES, LockedJar
-from ktui._adapters.sandbox.spec import SandboxMode
+from ktui.adapters.sandbox.artifacts.downloads import class_path, ensure_jars
+from ktui.adapters.sandbox.artifacts.java import find_java
+from ktui.adapters.sandbox.errors import SandboxError
+from ktui.adapters.sandbox.locked_jars import RELEASES, LockedJar
+from ktui.adapters.sandbox.spec import SandboxMode
 from tests.benchmarks.peers.figures import NOT_MEASURED
 from tests.support.programs.terminal import ROOT
 

@@ -11,10 +11,10 @@ from itertools import count
 from typing import Any, Final
 from uuid import UUID
 
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.connections.link import VersionRange
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.common.errors import ConnectionLostError
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.link import VersionRange
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.common.errors import ConnectionLostError
 from tests.adapters.records.reading.batch_builders import oracle
 from tests.support.clusters.log_cluster import FakePartition, LogCluster
 

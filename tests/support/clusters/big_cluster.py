@@ -17,18 +17,18 @@ from pathlib import Path
 from types import TracebackType
 from typing import Final, Self
 
-from ktui._adapters.sandbox.artifacts.downloads import class_path
-from ktui._adapters.sandbox.artifacts.java import find_java
-from ktui._adapters.sandbox.launch import Runtime, server_command, server_environment
-from ktui._adapters.sandbox.layout import log_file, new_state, node_temp_dir, ports_needed
-from ktui._adapters.sandbox.locked_jars import RELEASES
-from ktui._adapters.sandbox.nodes import processes
-from ktui._adapters.sandbox.nodes.guardian import GuardianPipe
-from ktui._adapters.sandbox.nodes.ports import claim_ports
-from ktui._adapters.sandbox.nodes.readiness import brokers_known_to, is_listening
-from ktui._adapters.sandbox.spec import HOST, Role, SandboxMode, SandboxSpec
-from ktui._adapters.sandbox.state import Node, ProcessIdentity, save_state
-from ktui._adapters.sandbox.storage import format_storage, write_configs
+from ktui.adapters.sandbox.artifacts.downloads import class_path
+from ktui.adapters.sandbox.artifacts.java import find_java
+from ktui.adapters.sandbox.launch import Runtime, server_command, server_environment
+from ktui.adapters.sandbox.layout import log_file, new_state, node_temp_dir, ports_needed
+from ktui.adapters.sandbox.locked_jars import RELEASES
+from ktui.adapters.sandbox.nodes import processes
+from ktui.adapters.sandbox.nodes.guardian import GuardianPipe
+from ktui.adapters.sandbox.nodes.ports import claim_ports
+from ktui.adapters.sandbox.nodes.readiness import brokers_known_to, is_listening
+from ktui.adapters.sandbox.spec import HOST, Role, SandboxMode, SandboxSpec
+from ktui.adapters.sandbox.state import Node, ProcessIdentity, save_state
+from ktui.adapters.sandbox.storage import format_storage, write_configs
 from tests.support.clusters.simulated_brokers import (
     UNREACHABLE_PORT,
     ControllerSocket,

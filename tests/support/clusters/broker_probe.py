@@ -9,7 +9,7 @@ import signal
 import subprocess
 from typing import Any, Final
 
-from ktui._adapters.sandbox.cluster import Sandbox
+from ktui.adapters.sandbox.cluster import Sandbox
 from tests.support.clients.independent import wait_until
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.terminal import ktui

@@ -12,11 +12,11 @@ from contextlib import contextmanager
 from dataclasses import replace
 from typing import Final
 
-from ktui._adapters.sandbox.artifacts.class_archives import is_recording
-from ktui._adapters.sandbox.cluster import Progress, Sandbox
-from ktui._adapters.sandbox.layout import node_temp_dir
-from ktui._adapters.sandbox.spec import SandboxMode, SandboxSpec
-from ktui._adapters.sandbox.state import load_state
+from ktui.adapters.sandbox.artifacts.class_archives import is_recording
+from ktui.adapters.sandbox.cluster import Progress, Sandbox
+from ktui.adapters.sandbox.layout import node_temp_dir
+from ktui.adapters.sandbox.spec import SandboxMode, SandboxSpec
+from ktui.adapters.sandbox.state import load_state
 
 DEFAULT_TIMEOUTS: Final = {
     "broker.heartbeat.interval.ms": "2000",

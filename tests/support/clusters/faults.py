@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import Final
 
-from ktui._adapters.cluster.events import (
+from ktui.adapters.cluster.events import (
     ControllerChanged,
     QuorumObserved,
     SettingsChanged,
@@ -13,17 +13,17 @@ from ktui._adapters.cluster.events import (
     TopicState,
     VersionsInferred,
 )
-from ktui._adapters.cluster.model import Controller, Quorum, QuorumReplica
-from ktui._adapters.cluster.partitions import Partition, partitions
-from ktui._adapters.cluster.topics import TopicSettings
-from ktui._adapters.live.reducer import TimelineReducer
-from ktui._adapters.live.state_publisher import ClusterState, precompute_totals
-from ktui._adapters.rates.store import RateStore, Tick
-from ktui._adapters.rates.tracker import TopicRateTracker
-from ktui._adapters.timeline.timeline import Timeline
-from ktui._compat.retired.cluster import build_table
+from ktui.adapters.cluster.model import Controller, Quorum, QuorumReplica
+from ktui.adapters.cluster.partitions import Partition, partitions
+from ktui.adapters.cluster.topics import TopicSettings
+from ktui.adapters.live.reducer import TimelineReducer
+from ktui.adapters.live.state_publisher import ClusterState, precompute_totals
+from ktui.adapters.rates.store import RateStore, Tick
+from ktui.adapters.rates.tracker import TopicRateTracker
+from ktui.adapters.timeline.timeline import Timeline
 from tests.adapters.cluster.clusters import partition
 from tests.adapters.timeline.scripted_cluster import ScriptedCluster, topic, without
+from tests.support.clusters.tables import build_table
 
 BROKERS: Final = (1, 2, 3)
 TOPICS: Final = 10

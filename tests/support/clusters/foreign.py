@@ -16,8 +16,8 @@ from typing import Any, Final, Self
 from kio.index import load_request_schema, load_response_schema
 from kio.serial import entity_reader, entity_writer
 
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.common.addresses import Address
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.common.addresses import Address
 from tests.adapters.client.connections.scripted_link import build_entity
 from tests.support.network.non_kafka_servers import LocalServer
 

@@ -12,21 +12,21 @@ from itertools import groupby
 from typing import Any, Final, NamedTuple
 from uuid import UUID
 
-from ktui._adapters.client.client import KafkaClient
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.client.connections.lane import Lane
-from ktui._adapters.client.connections.link import VersionRange
-from ktui._adapters.client.connections.pool import BrokerPool
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.client.types import OffsetSpec
-from ktui._adapters.cluster.partitions import Partition
-from ktui._adapters.cluster.topics import Topic
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.errors import ConnectionLostError
-from ktui._compat.retired.cluster import build_table
+from ktui.adapters.client.client import KafkaClient
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.connections.link import VersionRange
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.types import OffsetSpec
+from ktui.adapters.cluster.partitions import Partition
+from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import ConnectionLostError
 from tests.adapters.client.connections.scripted_link import Sent, response
 from tests.adapters.records.reading.batch_builders import SampleRecord, batch, with_checksum
+from tests.support.clusters.tables import build_table
 
 NOW_MS: Final = 1_798_000_000_000
 BROKERS: Final = (1, 2)

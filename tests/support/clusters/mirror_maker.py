@@ -16,8 +16,8 @@ from urllib.request import Request, urlopen
 import pytest
 from confluent_kafka import Consumer, KafkaException, TopicPartition
 
-from ktui._adapters.sandbox.properties import properties_text
-from ktui._adapters.sandbox.spec import SandboxMode, SandboxSpec
+from ktui.adapters.sandbox.properties import properties_text
+from ktui.adapters.sandbox.spec import SandboxMode, SandboxSpec
 from tests.integration.real import Real
 from tests.support.clients.independent import wait_until
 from tests.support.clusters.factory import running_sandbox

@@ -13,11 +13,11 @@ from typing import Final
 
 import pytest
 
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.sandbox.cluster import Sandbox
-from ktui._adapters.sandbox.listeners import DIRECTORY, listener_ports
-from ktui._adapters.sandbox.spec import HOST, Role, SandboxMode, SandboxSecurity, SandboxSpec
-from ktui._adapters.sandbox.state import Node, SandboxState
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.sandbox.cluster import Sandbox
+from ktui.adapters.sandbox.listeners import DIRECTORY, listener_ports
+from ktui.adapters.sandbox.spec import HOST, Role, SandboxMode, SandboxSecurity, SandboxSpec
+from ktui.adapters.sandbox.state import Node, SandboxState
 from tests.integration.real import Real
 from tests.support.clusters.factory import running_sandbox
 from tests.support.live import target

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import random
 
-from ktui._adapters.cluster.model import Broker, BrokerState, ClusterSnapshot
-from ktui._adapters.cluster.topics import Topic, TopicMap
-from ktui._compat.retired.cluster import build_table
+from ktui.adapters.cluster.model import Broker, BrokerState, ClusterSnapshot
+from ktui.adapters.cluster.topics import Topic, TopicMap
 from tests.adapters.cluster.clusters import partition
+from tests.support.clusters.tables import build_table
 
 
 def cluster(partitions: int, per_topic: int, brokers: int) -> ClusterSnapshot:

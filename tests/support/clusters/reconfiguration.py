@@ -9,12 +9,12 @@ from dataclasses import replace
 
 from kazoo.client import KazooClient
 
-from ktui._adapters.sandbox.cluster import Sandbox
-from ktui._adapters.sandbox.layout import node_data_dir
-from ktui._adapters.sandbox.nodes.faults import find_node
-from ktui._adapters.sandbox.nodes.ports import claim_ports
-from ktui._adapters.sandbox.spec import HOST, FaultAction, Role
-from ktui._adapters.sandbox.state import save_state
+from ktui.adapters.sandbox.cluster import Sandbox
+from ktui.adapters.sandbox.layout import node_data_dir
+from ktui.adapters.sandbox.nodes.faults import find_node
+from ktui.adapters.sandbox.nodes.ports import claim_ports
+from ktui.adapters.sandbox.spec import HOST, FaultAction, Role
+from ktui.adapters.sandbox.state import save_state
 from tests.support.patience import SERVER_PATIENCE_S
 
 

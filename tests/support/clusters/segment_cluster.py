@@ -11,7 +11,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 from typing import Any, Final, NamedTuple
 
-from ktui._adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.protocol.error_codes import ErrorCode
 from tests.support.clusters.log_cluster import FakePartition, LogCluster
 
 _INDEX_INTERVAL_BYTES: Final = 4096

@@ -18,8 +18,8 @@ from typing import Any, BinaryIO, Final
 
 from confluent_kafka.admin import AdminClient
 
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.protocol.primitive_types import WireReader, uvarint_bytes
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.protocol.primitive_types import WireReader, uvarint_bytes
 from tests.support.clients.independent import wait_until
 from tests.support.clusters.big_cluster import FIRST_SIMULATED_ID, BigCluster
 from tests.support.network.non_kafka_servers import LocalServer

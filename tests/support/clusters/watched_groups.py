@@ -10,11 +10,11 @@ from typing import Any, Final
 from kio.index import load_request_schema
 from kio.serial import entity_reader
 
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.connections.lane import Lane
-from ktui._adapters.client.connections.link import VersionRange
-from ktui._adapters.client.requests.offsets.wire import EARLIEST
-from ktui._adapters.common.addresses import Address
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.connections.link import VersionRange
+from ktui.adapters.client.requests.offsets.wire import EARLIEST
+from ktui.adapters.common.addresses import Address
 from tests.adapters.client.connections.scripted_link import response
 from tests.adapters.client.fake_cluster import KnownBrokers
 from tests.support.clusters.rates_cluster import cluster

@@ -12,14 +12,14 @@ from unittest.mock import patch
 
 from kio.serial import entity_reader
 
-from ktui._adapters.client.client import KafkaClient
-from ktui._adapters.client.connections import socket_opener
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.client.connections.link import VersionRange
-from ktui._adapters.client.requests.cluster_id import verified_pool
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.errors import ConnectionLostError
+from ktui.adapters.client.client import KafkaClient
+from ktui.adapters.client.connections import socket_opener
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.connections.link import VersionRange
+from ktui.adapters.client.requests.cluster_id import verified_pool
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import ConnectionLostError
 from tests.adapters.client.connections.scripted_link import response
 from tests.support.clusters.admin_cluster import AdminCluster, Values
 from tests.support.kio_schemas import load_request_schema

@@ -11,7 +11,7 @@ from packaging.version import Version
 from tests.support.compare.differences import ABSENT, Difference, differences
 from tests.support.compare.pair import Result
 
-LAST_RELEASE: Final = "3041fcf1"
+LAST_RELEASE: Final = "291bb73d"
 
 
 def _same_type(old: object, new: object) -> bool:

@@ -13,7 +13,7 @@ from base64 import b64decode
 from pathlib import Path
 from typing import Any, Final
 
-from ktui._adapters.records.record import Record, TimestampType
+from ktui.adapters.records.record import Record, TimestampType
 
 _LINES: Final = [
     json.loads(line) for line in Path(__file__).with_name("records.jsonl").read_bytes().splitlines()

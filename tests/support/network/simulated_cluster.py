@@ -23,13 +23,13 @@ from uuid import UUID
 import pytest
 from kio.serial import entity_reader
 
-from ktui._adapters.client.batches.builder import NO_PRODUCER_ID, BatchBuilder
-from ktui._adapters.client.connections import socket_opener
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.client.connections.dial import DialProgress
-from ktui._adapters.client.connections.resolve import ResolvedAddresses
-from ktui._adapters.common.addresses import Address
+from ktui.adapters.client.batches.builder import NO_PRODUCER_ID, BatchBuilder
+from ktui.adapters.client.connections import socket_opener
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.connections.dial import DialProgress
+from ktui.adapters.client.connections.resolve import ResolvedAddresses
+from ktui.adapters.common.addresses import Address
 from tests.adapters.client.connections.scripted_link import response
 from tests.support.kio_schemas import load_request_schema
 from tests.support.virtual_time import run_virtual

@@ -20,7 +20,7 @@ from functools import partial
 from pathlib import Path
 from typing import Any, Final, Self, TypeVar
 
-from ktui._adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.codec import ApiKey
 
 T = TypeVar("T")
 

@@ -9,7 +9,7 @@ from contextlib import ExitStack, contextmanager, suppress
 
 import pytest
 
-from ktui._adapters.sandbox import properties
+from ktui.adapters.sandbox import properties
 from tests.support.network.non_kafka_servers import LocalServer, pump_both
 
 

@@ -6,7 +6,7 @@ import re
 from collections.abc import Collection, Iterator, Mapping
 from typing import Final
 
-from ktui._adapters.sandbox.spec import NodeStatus
+from ktui.adapters.sandbox.spec import NodeStatus
 from tests.support.outages.ground_truth import ClusterTruth
 
 RESIDUAL_RATE: Final = 1.0

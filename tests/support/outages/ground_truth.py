@@ -11,8 +11,8 @@ from typing import Final
 from confluent_kafka import KafkaException
 from confluent_kafka.admin import AdminClient, ClusterMetadata
 
-from ktui._adapters.sandbox.cluster import Sandbox
-from ktui._adapters.sandbox.spec import FaultAction, NodeStatus, Role
+from ktui.adapters.sandbox.cluster import Sandbox
+from ktui.adapters.sandbox.spec import FaultAction, NodeStatus, Role
 from tests.support.clients.independent import PlainZooKeeper, wait_until
 from tests.support.outages.partitions import PartitionTruth
 from tests.support.outages.traffic import PartitionWriter

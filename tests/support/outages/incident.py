@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from ktui._adapters.cluster.problems.node_states import broker_health
-from ktui._adapters.live.state_publisher import ClusterState
-from ktui._tui.problems.verdict import health_verdict
-from ktui._tui.views.overview.facts import OverviewFacts
-from ktui._tui.views.overview.health_panel import health_panel
-from ktui._widgets.text.cells import plain
+from ktui.adapters.cluster.problems.node_states import broker_health
+from ktui.adapters.live.state_publisher import ClusterState
+from ktui.tui.problems.verdict import health_verdict
+from ktui.tui.views.overview.facts import OverviewFacts
+from ktui.tui.views.overview.health_panel import health_panel
+from ktui.widgets.text.cells import plain
 
 
 def is_shown_up(state: ClusterState, broker: int) -> bool:

@@ -10,13 +10,13 @@ from typing import Any
 
 import pytest
 
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.client.requests.offsets.wire import EARLIEST
-from ktui._adapters.client.types import TopicPartition
-from ktui._adapters.cluster.model import BrokerState, ClusterSnapshot
-from ktui._adapters.cluster.topics import TopicSettings
-from ktui._adapters.groups.history.commit_patterns import CommitPattern, GroupCommitPatterns
-from ktui._adapters.groups.model import (
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.requests.offsets.wire import EARLIEST
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
+from ktui.adapters.cluster.topics import TopicSettings
+from ktui.adapters.groups.history.commit_patterns import CommitPattern, GroupCommitPatterns
+from ktui.adapters.groups.model import (
     Committed,
     GroupDescription,
     GroupListing,
@@ -24,8 +24,8 @@ from ktui._adapters.groups.model import (
     Member,
     PartitionOffset,
 )
-from ktui._adapters.groups.reading import GroupReport
-from ktui._adapters.groups.unread import FirstRecord
+from ktui.adapters.groups.reading import GroupReport
+from ktui.adapters.groups.unread import FirstRecord
 from tests.adapters.client.connections.scripted_link import response
 from tests.adapters.client.connections.stub import ReceivedRequest
 from tests.adapters.groups.coordinators import LIST, NO_TAGS, Coordinator, read
@@ -204,4 +204,4 @@ def bypass_sockets(source: SimulatedCluster | RecordedCluster, patch: pytest.Mon
         "log_offsets._list_offsets": list_offsets,
         "automatic_records.AutomaticRecords.read": read_records,
     }.items():
-        patch.setattr(f"ktui._adapters.groups.{name}", replacement)
+        patch.setattr(f"ktui.adapters.groups.{name}", replacement)

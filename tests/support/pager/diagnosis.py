@@ -11,13 +11,13 @@ from typing import Any
 
 import pytest
 
-from ktui._adapters.client.types import TopicPartition
-from ktui._adapters.groups.causes.facts import GroupFacts, OffsetMove, OpenTransaction, UnreadRecord
-from ktui._adapters.groups.causes.inspection import GroupInspection
-from ktui._adapters.groups.causes.inspector import RetentionLimits
-from ktui._adapters.groups.causes.offsets import LOOKBACK_S, PartitionBounds
-from ktui._adapters.groups.causes.unread_records import NextRecordResult
-from ktui._adapters.groups.model import PartitionOffset
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.groups.causes.facts import GroupFacts, OffsetMove, OpenTransaction, UnreadRecord
+from ktui.adapters.groups.causes.inspection import GroupInspection
+from ktui.adapters.groups.causes.inspector import RetentionLimits
+from ktui.adapters.groups.causes.offsets import LOOKBACK_S, PartitionBounds
+from ktui.adapters.groups.causes.unread_records import NextRecordResult
+from ktui.adapters.groups.model import PartitionOffset
 from tests.adapters.groups.coordinators import pool_of
 from tests.support.pager.real_cases import CASES, FAULT_AT
 from tests.support.pager.recording import RecordedCluster
@@ -37,8 +37,8 @@ def diagnose(name: str, at: float) -> GroupFacts:
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr(time, "time", lambda: EPOCH + time.monotonic())
         for target, replacement in _requests(source, name).items():
-            patch.setattr(f"ktui._adapters.groups.causes.{target}", _as_coroutine(replacement))
-        patch.setattr("ktui._adapters.client.client.KafkaClient.link", lambda *_: None)
+            patch.setattr(f"ktui.adapters.groups.causes.{target}", _as_coroutine(replacement))
+        patch.setattr("ktui.adapters.client.client.KafkaClient.link", lambda *_: None)
         return run_virtual(run(), patch)
 
 

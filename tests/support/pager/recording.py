@@ -15,17 +15,17 @@ from operator import itemgetter
 from pathlib import Path
 from typing import Any, Final
 
-from ktui._adapters.client.requests.offsets.wire import EARLIEST
-from ktui._adapters.client.types import TopicPartition
-from ktui._adapters.cluster.model import ClusterSnapshot
-from ktui._adapters.cluster.topics import TopicSettings
-from ktui._adapters.common.steps import run_steps_sync
-from ktui._adapters.groups.history import commit_patterns
-from ktui._adapters.groups.history.commit_patterns import GroupCommitPatterns
-from ktui._adapters.groups.history.commits import Commits
-from ktui._adapters.groups.history.generations import GroupMetadataRecord, build_generations
-from ktui._adapters.groups.history.model import Generation, GroupLog
-from ktui._adapters.groups.model import (
+from ktui.adapters.client.requests.offsets.wire import EARLIEST
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.cluster.topics import TopicSettings
+from ktui.adapters.common.steps import run_steps_sync
+from ktui.adapters.groups.history import commit_patterns
+from ktui.adapters.groups.history.commit_patterns import GroupCommitPatterns
+from ktui.adapters.groups.history.commits import Commits
+from ktui.adapters.groups.history.generations import GroupMetadataRecord, build_generations
+from ktui.adapters.groups.history.model import Generation, GroupLog
+from ktui.adapters.groups.model import (
     Committed,
     GroupDescription,
     GroupListing,
@@ -33,9 +33,9 @@ from ktui._adapters.groups.model import (
     Member,
     PartitionOffset,
 )
-from ktui._adapters.groups.reading import GroupReport
-from ktui._adapters.groups.topology import Topology
-from ktui._adapters.groups.unread import FirstRecord
+from ktui.adapters.groups.reading import GroupReport
+from ktui.adapters.groups.topology import Topology
+from ktui.adapters.groups.unread import FirstRecord
 from tests.support.broker_faults import cluster
 from tests.support.pager.world import BROKERS, EPOCH, WatcherRun
 from tests.tui.builders import partition, topic

@@ -17,14 +17,14 @@ from typing import Any, cast
 
 import pytest
 
-from ktui._adapters.alerts.model import Alert
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.groups.poller import GroupPoller
-from ktui._adapters.groups.snapshot import GroupInterest, GroupsSnapshot
-from ktui._adapters.live.problem_detector import ProblemDetector
-from ktui._adapters.live.state_publisher import ClusterState
-from ktui._adapters.problems.limits import ProblemLimits
-from ktui._adapters.watch.watcher import ClusterWatcher, WatchConfig
+from ktui.adapters.alerts.model import Alert
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.groups.poller import GroupPoller
+from ktui.adapters.groups.snapshot import GroupInterest, GroupsSnapshot
+from ktui.adapters.live.problem_detector import ProblemDetector
+from ktui.adapters.live.state_publisher import ClusterState
+from ktui.adapters.problems.limits import ProblemLimits
+from ktui.adapters.watch.watcher import ClusterWatcher, WatchConfig
 from tests.adapters.client.connections.stub import running
 from tests.adapters.groups.coordinators import pool_of
 from tests.adapters.watch.scripted_watcher import ScriptedSupervisor
@@ -61,10 +61,10 @@ def _run(simulation: _Simulation, state_directory: Path, *, uses_sockets: bool) 
     with pytest.MonkeyPatch.context() as patch:
         patch.setenv("XDG_STATE_HOME", str(state_directory))
         patch.setattr(time, "time", lambda: EPOCH + world.clock_skew_s + time.monotonic())
-        patch.setattr("ktui._adapters.watch.state_store.write_atomically", Path.write_bytes)
-        patch.setattr("ktui._adapters.watch.day.SAVE_INTERVAL_S", inf)
+        patch.setattr("ktui.adapters.watch.state_store.write_atomically", Path.write_bytes)
+        patch.setattr("ktui.adapters.watch.day.SAVE_INTERVAL_S", inf)
         no_exporter = SimpleNamespace(run=lambda: asyncio.Event().wait(), not_known=())
-        patch.setattr("ktui._adapters.watch.watcher.MetricsExporter", lambda *_, **__: no_exporter)
+        patch.setattr("ktui.adapters.watch.watcher.MetricsExporter", lambda *_, **__: no_exporter)
         if not uses_sockets:
             bypass_sockets(simulation.source, patch)
         return run_virtual(simulation.run(patch), patch)
@@ -83,8 +83,8 @@ class _Simulation:
         async with running(*stubs.values()):
             for run in self.world.runs:
                 await asyncio.sleep(run.start - time.monotonic())
-                patch.setattr("ktui._adapters.groups.poller.IDLE_STEP_S", run.tick_s)
-                patch.setattr("ktui._adapters.watch.active_groups.UPDATE_INTERVAL_S", run.tick_s)
+                patch.setattr("ktui.adapters.groups.poller.IDLE_STEP_S", run.tick_s)
+                patch.setattr("ktui.adapters.watch.active_groups.UPDATE_INTERVAL_S", run.tick_s)
                 await self._watch(run, {broker: stub.address for broker, stub in stubs.items()})
         return self._pages
 

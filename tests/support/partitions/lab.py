@@ -10,14 +10,14 @@ from typing import Final
 
 import pytest
 
-from ktui._adapters.sandbox.artifacts.downloads import class_path
-from ktui._adapters.sandbox.cluster import Sandbox
-from ktui._adapters.sandbox.errors import NodeFailedError
-from ktui._adapters.sandbox.locked_jars import release_name
-from ktui._adapters.sandbox.nodes import processes
-from ktui._adapters.sandbox.releases import resolve_version
-from ktui._adapters.sandbox.spec import HOST, FaultAction, SandboxMode, SandboxSpec
-from ktui._adapters.sandbox.state import ProcessIdentity, load_state
+from ktui.adapters.sandbox.artifacts.downloads import class_path
+from ktui.adapters.sandbox.cluster import Sandbox
+from ktui.adapters.sandbox.errors import NodeFailedError
+from ktui.adapters.sandbox.locked_jars import release_name
+from ktui.adapters.sandbox.nodes import processes
+from ktui.adapters.sandbox.releases import resolve_version
+from ktui.adapters.sandbox.spec import HOST, FaultAction, SandboxMode, SandboxSpec
+from ktui.adapters.sandbox.state import ProcessIdentity, load_state
 from tests.support.clients.independent import Librdkafka
 from tests.support.clusters.factory import new_sandbox
 from tests.support.network.firewall import GROUPS, Firewall, in_group, private_network, skip_reason

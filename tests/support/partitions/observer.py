@@ -10,8 +10,8 @@ from dataclasses import replace
 from itertools import count
 from typing import Any, Final
 
-from ktui._adapters.sandbox.spec import Role
-from ktui._adapters.sandbox.state import Node
+from ktui.adapters.sandbox.spec import Role
+from ktui.adapters.sandbox.state import Node
 from tests.support.partitions import probes
 from tests.support.partitions.faults import Faults, broker_name
 from tests.support.partitions.probes import ACKNOWLEDGED, Partition, View

@@ -7,8 +7,8 @@ from contextlib import contextmanager
 from pathlib import Path
 from typing import Final
 
-from ktui._adapters.sandbox.cluster import Sandbox
-from ktui._adapters.sandbox.spec import SandboxMode, SandboxSpec
+from ktui.adapters.sandbox.cluster import Sandbox
+from ktui.adapters.sandbox.spec import SandboxMode, SandboxSpec
 from tests.support.clusters import factory
 
 DEFAULT_TIMEOUTS: Final = factory.DEFAULT_TIMEOUTS | {

@@ -11,9 +11,9 @@ from typing import Final
 
 from confluent_kafka import Producer
 
-from ktui._adapters.sandbox.cluster import Sandbox
-from ktui._adapters.sandbox.connect.sample_connectors import SINK
-from ktui._adapters.sandbox.spec import SandboxMode, SandboxSpec
+from ktui.adapters.sandbox.cluster import Sandbox
+from ktui.adapters.sandbox.connect.sample_connectors import SINK
+from ktui.adapters.sandbox.spec import SandboxMode, SandboxSpec
 from tests.adapters.records.decoding.stub_registry import StubRegistry
 from tests.integration.authorizers import AUTHORIZERS
 from tests.integration.cluster_profiles import configured

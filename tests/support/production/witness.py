@@ -8,7 +8,7 @@ from contextlib import closing
 from confluent_kafka import OFFSET_BEGINNING, Consumer, KafkaError, TopicPartition
 from confluent_kafka.admin import OffsetSpec
 
-from ktui._adapters.sandbox.cluster import Sandbox
+from ktui.adapters.sandbox.cluster import Sandbox
 from tests.support.clients.independent import Librdkafka, PlainZooKeeper, quorum_leader, retry_transient
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.production.catalogue import TopicSpec

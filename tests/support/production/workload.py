@@ -21,7 +21,7 @@ from confluent_kafka import (
 )
 from confluent_kafka.admin import AdminClient, NewTopic
 
-from ktui._adapters.sandbox.cluster import Sandbox
+from ktui.adapters.sandbox.cluster import Sandbox
 from tests.support.clients.independent import TIMEOUT_S, Librdkafka, wait_until
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.production.catalogue import (

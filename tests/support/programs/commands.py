@@ -18,7 +18,7 @@ from typing import Final
 
 import click
 
-from ktui._tui.cli.root import LazyGroup
+from ktui.tui.cli.root import LazyGroup
 from tests.support import other_work
 from tests.support.patience import PROCESS_PATIENCE_S, patient
 from tests.support.programs.fork_server import ROOT, ForkServer

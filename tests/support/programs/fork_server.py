@@ -22,7 +22,7 @@ from typing import Any, Final, NoReturn
 ROOT: Final = Path(__file__).resolve().parents[3]
 _POLL_S: Final = 0.002
 _PREFIX: Final = "ktui._" if find_spec("ktui._adapters") else "ktui."
-"""Releases up to 0.6.0 have no internal package names."""
+"""Only 0.7.0 has these underscores."""
 
 
 class ForkServer:
@@ -120,7 +120,7 @@ class Command:
 
 
 def _enter_home(home: str) -> None:
-    from ktui._adapters.client.connections.blocking.persistence import MARKER, has_persistent_state
+    from ktui.adapters.client.connections.blocking.persistence import MARKER, has_persistent_state
 
     os.chdir(home)
     os.environ.update(XDG_STATE_HOME=home, XDG_CONFIG_HOME=home)

@@ -8,8 +8,8 @@ from contextlib import contextmanager
 from pathlib import Path
 from typing import Final
 
-from ktui._adapters.sandbox.artifacts.downloads import ensure_jars
-from ktui._adapters.sandbox.locked_jars import LockedJar, locked_jars
+from ktui.adapters.sandbox.artifacts.downloads import ensure_jars
+from ktui.adapters.sandbox.locked_jars import LockedJar, locked_jars
 
 STREAMS: Final = LockedJar(
     "org.apache.kafka",

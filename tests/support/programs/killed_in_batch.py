@@ -8,9 +8,9 @@ import sys
 from itertools import count
 from typing import Any, Final
 
-from ktui._adapters.client.producer import Producer
-from ktui._adapters.dlq.journal import Journal
-from ktui._tui.cli.root import run
+from ktui.adapters.client.producer import Producer
+from ktui.adapters.dlq.journal import Journal
+from ktui.tui.cli.root import run
 
 STEPS: Final = {
     "written, not noted": (Journal, "begin"),

@@ -10,9 +10,9 @@ from pathlib import Path
 from jgo.config import GlobalSettings
 from jgo.maven import MavenContext, PythonResolver
 
-from ktui._adapters.sandbox.artifacts.downloads import jar_cache_dir, use_system_ca_bundle
-from ktui._adapters.sandbox.locked_jars import LockedJar
-from ktui._adapters.sandbox.nodes.lock_files import locked
+from ktui.adapters.sandbox.artifacts.downloads import jar_cache_dir, use_system_ca_bundle
+from ktui.adapters.sandbox.locked_jars import LockedJar
+from ktui.adapters.sandbox.nodes.lock_files import locked
 
 
 def cached_artifact(pinned: LockedJar, classifier: str, packaging: str = "jar") -> Path:

@@ -24,18 +24,18 @@ from textual import events
 from textual.geometry import Size
 from textual.keys import key_to_character
 
-from ktui._adapters.changes.executor import ChangeExecutor
-from ktui._adapters.changes.lock import WriteLock
-from ktui._adapters.common.errors import AdapterError
-from ktui._adapters.live.feed import Feed
-from ktui._tui.actions.commands import BY_NAME, COMMANDS
-from ktui._tui.actions.page_stack import Location
-from ktui._tui.actions.screens import SCREENS
-from ktui._tui.application.app import KtuiApp
-from ktui._tui.console.settings import ConsoleSettings
-from ktui._tui.dialogs.change_dialog import ChangeDialog
-from ktui._tui.views.messages import Navigate
-from ktui._widgets.forms.dialog import Dialog
+from ktui.adapters.changes.executor import ChangeExecutor
+from ktui.adapters.changes.lock import WriteLock
+from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.live.feed import Feed
+from ktui.tui.actions.commands import BY_NAME, COMMANDS
+from ktui.tui.actions.page_stack import Location
+from ktui.tui.actions.screens import SCREENS
+from ktui.tui.application.app import KtuiApp
+from ktui.tui.console.settings import ConsoleSettings
+from ktui.tui.dialogs.change_dialog import ChangeDialog
+from ktui.tui.views.messages import Navigate
+from ktui.widgets.forms.dialog import Dialog
 from tests.support.live import target
 
 WEIGHTS: Final = {

@@ -9,12 +9,12 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
-from ktui._adapters.cluster.model import ClusterSnapshot
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.recordings.directories.tape import open_directory_tape
-from ktui._adapters.recordings.player import Player
-from ktui._adapters.recordings.recording import Recording
-from ktui._adapters.sandbox.cluster import Sandbox
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.recordings.directories.tape import open_directory_tape
+from ktui.adapters.recordings.player import Player
+from ktui.adapters.recordings.recording import Recording
+from ktui.adapters.sandbox.cluster import Sandbox
 from tests.support.patience import SERVER_PATIENCE_S
 
 

@@ -10,7 +10,7 @@ from contextlib import ExitStack
 from pathlib import Path
 from typing import Final
 
-from ktui._adapters.client.connections.blocking.persistence import MARKER
+from ktui.adapters.client.connections.blocking.persistence import MARKER
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.terminal import Terminal, ktui
 

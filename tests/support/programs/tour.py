@@ -8,11 +8,11 @@ import subprocess
 from collections.abc import Mapping
 from typing import Any, Final
 
-from ktui._adapters.live.feed import Feed
-from ktui._tui.actions.page_stack import Location
-from ktui._tui.actions.screens import SCREENS
-from ktui._tui.application.app import KtuiApp
-from ktui._tui.console.settings import ConsoleSettings
+from ktui.adapters.live.feed import Feed
+from ktui.tui.actions.page_stack import Location
+from ktui.tui.actions.screens import SCREENS
+from ktui.tui.application.app import KtuiApp
+from ktui.tui.console.settings import ConsoleSettings
 from tests.support.live import target
 from tests.support.patience import PROCESS_PATIENCE_S, patient
 from tests.support.programs.terminal import ktui

@@ -13,14 +13,14 @@ from math import inf
 from random import Random
 from typing import Final
 
-from ktui._adapters.rates.past.model import PastTraffic, TrafficSeries, TrafficStep, step_boundaries
-from ktui._adapters.rates.snapshot import RatesSnapshot
-from ktui._adapters.rates.store import RateStore, Tick
-from ktui._adapters.rates.tracker import TopicRateTracker
-from ktui._tui.cells.rates import RateRenderer
-from ktui._tui.console.traffic_changes import DisplayedChanges
-from ktui._tui.console.trusted_past import trusted_past
-from ktui._tui.lists.slices import run_steps_sync
+from ktui.adapters.rates.past.model import PastTraffic, TrafficSeries, TrafficStep, step_boundaries
+from ktui.adapters.rates.snapshot import RatesSnapshot
+from ktui.adapters.rates.store import RateStore, Tick
+from ktui.adapters.rates.tracker import TopicRateTracker
+from ktui.tui.cells.rates import RateRenderer
+from ktui.tui.console.traffic_changes import DisplayedChanges
+from ktui.tui.console.trusted_past import trusted_past
+from ktui.tui.lists.slices import run_steps_sync
 from tests.adapters.rates.samples import topic
 from tests.support.scorecard.shapes import JUDGED, Shape
 from tests.support.scorecard.traffic import at_random

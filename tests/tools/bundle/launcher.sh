@@ -15,4 +15,4 @@ for file in /etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem /etc/ssl/certs/ca-
     /etc/pki/tls/certs/ca-bundle.crt /etc/ssl/ca-bundle.pem /etc/ssl/cert.pem; do
     if [ -z "${SSL_CERT_FILE:-}" ] && [ -r "$file" ]; then export SSL_CERT_FILE="$file"; fi
 done
-exec "$here/bin/python3" -I -c 'from ktui._tui.cli import main; main()' "$@"
+exec "$here/bin/python3" -I -c 'from ktui.tui.cli import main; main()' "$@"

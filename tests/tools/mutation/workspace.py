@@ -20,7 +20,7 @@ from tests.tools.mutation.selection import LATEST, SELECTED
 from tests.tools.mutation.verdict import catching_test
 
 REQUIRED: Final = "not thorough and not matrix and not integration"
-DECLARATION_TESTS: Final = ("tests/adapters/changes/test_registry.py", "tests/test_old_names.py")
+DECLARATION_TESTS: Final = ("tests/adapters/changes/test_registry.py",)
 """Tests that inspect classes and constants without running their code, which leaves no trace."""
 CLOSEST_FILES, CLOSEST_TESTS = 3, 60
 SLOWDOWN: Final = 10

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from datetime import timedelta
 
-from ktui._adapters.common.formats import counted
+from ktui.adapters.common.formats import counted
 from tests.support.skips import NOT_APPLICABLE
 from tests.tools.release_check.gate import Status
 from tests.tools.release_check.record import Result

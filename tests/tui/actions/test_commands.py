@@ -2,9 +2,9 @@ from __future__ import annotations
 
 from collections import Counter
 
-from ktui._tui.actions.commands import BY_NAME, BY_WORD, COMMANDS, HelpGroup, key_text
-from ktui._tui.views.help.view import help_lines
-from ktui._widgets.text.cells import plain
+from ktui.tui.actions.commands import BY_NAME, BY_WORD, COMMANDS, HelpGroup, key_text
+from ktui.tui.views.help.view import help_lines
+from ktui.widgets.text.cells import plain
 
 
 def test_no_two_console_commands_share_a_name_or_a_shortcut() -> None:

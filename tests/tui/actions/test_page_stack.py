@@ -2,8 +2,8 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._tui.actions.page_stack import Location, PageStack, ScreenName
-from ktui._tui.console.settings import ConsoleSettings
+from ktui.tui.actions.page_stack import Location, PageStack, ScreenName
+from ktui.tui.console.settings import ConsoleSettings
 
 TOPICS, ORDERS, BROKER = (
     Location(ScreenName.TOPICS),

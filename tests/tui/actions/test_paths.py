@@ -2,9 +2,9 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._tui.actions.page_stack import Location
-from ktui._tui.actions.paths import location_path, parse_location
-from ktui._tui.actions.screens import SCREENS
+from ktui.tui.actions.page_stack import Location
+from ktui.tui.actions.paths import location_path, parse_location
+from ktui.tui.actions.screens import SCREENS
 
 
 @pytest.mark.parametrize(

@@ -8,17 +8,17 @@ from pathlib import Path
 import click
 import pytest
 
-from ktui._adapters.changes.registry import OPERATIONS_BY_NAME
-from ktui._tui.actions.permissions import (
+from ktui.adapters.changes.registry import OPERATIONS_BY_NAME
+from ktui.tui.actions.permissions import (
     DESCRIBE_CLUSTER,
     READ_ACCESS,
     documented_changes,
     permissions_markdown,
 )
-from ktui._tui.actions.screens import SCREENS
-from ktui._tui.cli.root import LazyGroup, command_line
-from ktui._tui.views.help.view import permissions_lines
-from ktui._widgets.text.cells import Tone
+from ktui.tui.actions.screens import SCREENS
+from ktui.tui.cli.root import LazyGroup, command_line
+from ktui.tui.views.help.view import permissions_lines
+from ktui.widgets.text.cells import Tone
 from tests.adapters.changes.examples import EXAMPLES
 
 ROOT = Path(__file__).parents[3]

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from ktui._tui.actions.commands import BY_NAME, BY_WORD, COMMANDS
-from ktui._tui.profiles.config import read_config
+from ktui.tui.actions.commands import BY_NAME, BY_WORD, COMMANDS
+from ktui.tui.profiles.config import read_config
 
 NAMES = """
     overview brokers topics partitions problems groups events tail quorum connectors topic chart moves broker

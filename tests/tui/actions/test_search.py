@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._tui.actions.commands import BY_NAME, COMMANDS
-from ktui._tui.actions.screens import BY_NAME as SCREENS
-from ktui._tui.actions.search import find_by_synonym, search
+from ktui.tui.actions.commands import BY_NAME, COMMANDS
+from ktui.tui.actions.screens import BY_NAME as SCREENS
+from ktui.tui.actions.search import find_by_synonym, search
 
 FIRST_RESULT = {
     "groups": ("lag", "consumer lag", "consumers", "cg", "list consumer groups"),

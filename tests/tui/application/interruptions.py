@@ -12,21 +12,21 @@ from pathlib import Path
 from types import SimpleNamespace
 from typing import Any, Final
 
-from ktui._adapters.changes.batch import ChangeBatch
-from ktui._adapters.changes.executor import ChangeExecutor, ChangePaths
-from ktui._adapters.changes.operation import ApplyContext
-from ktui._adapters.changes.plan import ChangePlan
-from ktui._adapters.changes.registry import OPERATIONS_BY_NAME
-from ktui._adapters.changes.topic_spec import DeleteTopic
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.common.running_work import running_work
-from ktui._tui.application.app import KtuiApp
-from ktui._tui.cli.console import exit_console
-from ktui._tui.cli.exits import run_command
-from ktui._tui.console.settings import ConsoleSettings
-from ktui._tui.exports import table_file
-from ktui._tui.tty import terminal
-from ktui._tui.views.tail import export, export_matches
+from ktui.adapters.changes.batch import ChangeBatch
+from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
+from ktui.adapters.changes.operation import ApplyContext
+from ktui.adapters.changes.plan import ChangePlan
+from ktui.adapters.changes.registry import OPERATIONS_BY_NAME
+from ktui.adapters.changes.topic_spec import DeleteTopic
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.running_work import running_work
+from ktui.tui.application.app import KtuiApp
+from ktui.tui.cli.console import exit_console
+from ktui.tui.cli.exits import run_command
+from ktui.tui.console.settings import ConsoleSettings
+from ktui.tui.exports import table_file
+from ktui.tui.tty import terminal
+from ktui.tui.views.tail import export, export_matches
 from tests.adapters.changes.examples import EXAMPLES
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.support.programs.terminal import Terminal

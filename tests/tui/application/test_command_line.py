@@ -2,9 +2,9 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._tui.actions.command import CommandError
-from ktui._tui.application.command_line import MAX_COMPLETIONS, completions, parse
-from ktui._tui.views.table_view import TableView
+from ktui.tui.actions.command import CommandError
+from ktui.tui.application.command_line import MAX_COMPLETIONS, completions, parse
+from ktui.tui.views.table_view import TableView
 from tests.tui.builders import kraft, large, small, topic
 from tests.tui.harness import console
 

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._tui.actions.page_stack import Location
-from ktui._tui.views.messages import TopicGone
+from ktui.tui.actions.page_stack import Location
+from ktui.tui.views.messages import TopicGone
 from tests.tui.builders import small
 from tests.tui.harness import console
 

@@ -14,8 +14,8 @@ from pathlib import Path
 
 import pytest
 
-from ktui._adapters.changes.registry import OPERATIONS_BY_NAME
-from ktui._tui.exports.new_files import last_export
+from ktui.adapters.changes.registry import OPERATIONS_BY_NAME
+from ktui.tui.exports.new_files import last_export
 from tests.support.programs.terminal import ROOT, Terminal
 from tests.tui.application.interruptions import EXPORTS, SIGNALS, WAYS, leave, plan_example
 

@@ -9,9 +9,9 @@ import pytest
 from textual import events
 from textual.command import CommandPalette
 
-from ktui._adapters.changes.admin import TopicDefaults
-from ktui._tui.views.topics import changes as topic_changes
-from ktui._widgets.forms.form import FormScreen
+from ktui.adapters.changes.admin import TopicDefaults
+from ktui.tui.views.topics import changes as topic_changes
+from ktui.widgets.forms.form import FormScreen
 from tests.tui.builders import kraft, small
 from tests.tui.harness import Console, console
 

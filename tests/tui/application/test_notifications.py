@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from ktui._tui.application.notifications import MIN_DISPLAY_S, PERSISTENT_TIMEOUT_S, REFUSED
+from ktui.tui.application.notifications import MIN_DISPLAY_S, PERSISTENT_TIMEOUT_S, REFUSED
 from tests.tui.builders import small
 from tests.tui.harness import console
 

@@ -9,10 +9,10 @@ import pytest
 from textual import events
 from textual.command import CommandList, Hit
 
-from ktui._tui.actions.commands import COMMANDS
-from ktui._tui.actions.page_stack import ScreenName
-from ktui._tui.application.bindings import palette_entries
-from ktui._tui.application.palette import MAX_TOPIC_RESULTS, TopicProvider, search_topics
+from ktui.tui.actions.commands import COMMANDS
+from ktui.tui.actions.page_stack import ScreenName
+from ktui.tui.application.bindings import palette_entries
+from ktui.tui.application.palette import MAX_TOPIC_RESULTS, TopicProvider, search_topics
 from tests.tui.builders import kraft, large, small, topic
 from tests.tui.harness import console
 

@@ -17,7 +17,7 @@ from tests.tui.harness import console
 async def test_a_screen_that_cannot_be_imported_is_reported_and_the_console_keeps_running(
     monkeypatch: pytest.MonkeyPatch, command: str, module: str
 ) -> None:
-    monkeypatch.setitem(sys.modules, f"ktui._tui.views.{module}", None)
+    monkeypatch.setitem(sys.modules, f"ktui.tui.views.{module}", None)
     async with console(small()) as ui:
         before = ui.app.page_stack.here
         await ui.press("colon")
@@ -33,7 +33,7 @@ async def test_a_screen_that_cannot_be_imported_is_reported_and_the_console_keep
 async def test_the_console_keeps_running_if_the_operations_for_the_reference_cannot_be_imported(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    monkeypatch.setattr("ktui._tui.views.help.view.permissions_lines", Mock(side_effect=ModuleNotFoundError))
+    monkeypatch.setattr("ktui.tui.views.help.view.permissions_lines", Mock(side_effect=ModuleNotFoundError))
     async with console(small()) as ui:
         await ui.press("question_mark")
         await ui.press("tab")

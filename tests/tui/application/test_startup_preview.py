@@ -4,14 +4,14 @@ from dataclasses import replace
 
 import pytest
 
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.cluster.model import ClusterSnapshot
-from ktui._adapters.live.problem_detector import ProblemDetector
-from ktui._adapters.live.state_publisher import ClusterState
-from ktui._tui.application import startup_preview
-from ktui._tui.application.startup_preview import StartupPreview
-from ktui._tui.text.header import HeaderContext, age_line
-from ktui._tui.tty.charset import Charset
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.live.problem_detector import ProblemDetector
+from ktui.adapters.live.state_publisher import ClusterState
+from ktui.tui.application import startup_preview
+from ktui.tui.application.startup_preview import StartupPreview
+from ktui.tui.text.header import HeaderContext, age_line
+from ktui.tui.tty.charset import Charset
 from tests.support.programs.emulator import Emulator
 from tests.tui.builders import NOW, kraft, partition, small, topic, without_broker_2
 from tests.tui.harness import console

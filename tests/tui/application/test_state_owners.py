@@ -6,7 +6,7 @@ from contextlib import asynccontextmanager
 
 import pytest
 
-from ktui._adapters.records.tail_snapshot import StopReason, TailState
+from ktui.adapters.records.tail_snapshot import StopReason, TailState
 from tests.tui.builders import small, without_broker_2
 from tests.tui.scripted_tail import patch_tails, record
 from tests.tui.views.tailing import publish_tail, screen_of, tail_of

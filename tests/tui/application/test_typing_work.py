@@ -6,8 +6,8 @@ from unittest.mock import Mock
 
 import pytest
 
-from ktui._tui.views.partitions import rows as partitions
-from ktui._tui.views.topics import rows as topics
+from ktui.tui.views.partitions import rows as partitions
+from ktui.tui.views.topics import rows as topics
 from tests.tui import production_builders
 from tests.tui.harness import console
 

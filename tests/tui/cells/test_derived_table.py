@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._tui.exports.table_file import field_name
-from ktui._tui.lists.sort_argument import parse_sort_argument
-from ktui._tui.views.problems import by_topic, rows
-from ktui._tui.views.topic import group_rows
+from ktui.tui.exports.table_file import field_name
+from ktui.tui.lists.sort_argument import parse_sort_argument
+from ktui.tui.views.problems import by_topic, rows
+from ktui.tui.views.topic import group_rows
 
 RELEASED = [
     (by_topic.COLUMNS, "topic:topic:topic class:state:state partitions:partitions:partitions isr:isr:isr "

@@ -4,11 +4,11 @@ from dataclasses import replace
 
 import pytest
 
-from ktui._adapters.groups.model import LagStatus
-from ktui._adapters.groups.snapshot import GroupsSnapshot
-from ktui._tui.cells.lag_cells import NONE, catch_up_cell, is_keeping_up, status_cell, time_lag_cell
-from ktui._tui.views.groups.rows import group_sort_value
-from ktui._tui.views.groups.view import _group_states
+from ktui.adapters.groups.model import LagStatus
+from ktui.adapters.groups.snapshot import GroupsSnapshot
+from ktui.tui.cells.lag_cells import NONE, catch_up_cell, is_keeping_up, status_cell, time_lag_cell
+from ktui.tui.views.groups.rows import group_sort_value
+from ktui.tui.views.groups.view import _group_states
 from tests.tui.group_builders import detail, listed, part
 
 

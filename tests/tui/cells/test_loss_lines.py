@@ -1,9 +1,9 @@
 from __future__ import annotations
 
-from ktui._adapters.cluster.topics import TopicMap
-from ktui._tui.cells.loss_lines import loss_line
-from ktui._tui.lists.impact import ImpactLevel, ImpactScanner
-from ktui._tui.lists.slices import run_steps_sync
+from ktui.adapters.cluster.topics import TopicMap
+from ktui.tui.cells.loss_lines import loss_line
+from ktui.tui.lists.impact import ImpactLevel, ImpactScanner
+from ktui.tui.lists.slices import run_steps_sync
 from tests.adapters.cluster.clusters import table, topic
 
 

@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-from ktui._lower_bound import LowerBound
-from ktui._tui.cells.rates import RateRenderer
-from ktui._tui.text.formats import rate
-from ktui._tui.views.topics.rows import TopicRowContext, topic_row
-from ktui._widgets.text.cells import as_line, plain
+from ktui.lower_bound import LowerBound
+from ktui.tui.cells.rates import RateRenderer
+from ktui.tui.text.formats import rate
+from ktui.tui.views.topics.rows import TopicRowContext, topic_row
+from ktui.widgets.text.cells import as_line, plain
 from tests.adapters.rates.samples import Cluster, topic
 
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._tui.cells.lag_cells import lag_cell
+from ktui.tui.cells.lag_cells import lag_cell
 from tests.tui.group_builders import detail, part
 
 

@@ -7,9 +7,9 @@ from typing import Final
 
 import pytest
 
-from ktui._adapters.cluster.elections import LeaderCandidates
-from ktui._adapters.cluster.health import PartitionClass
-from ktui._tui.cells.partition_cells import BrokerStates, describe_cause, replicas_cell
+from ktui.adapters.cluster.elections import LeaderCandidates
+from ktui.adapters.cluster.health import PartitionClass
+from ktui.tui.cells.partition_cells import BrokerStates, describe_cause, replicas_cell
 from tests.tui.builders import partition
 
 STATES: Final = BrokerStates(frozenset({1, 2, 3}))

@@ -2,8 +2,8 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._tui.cells.partition_cells import BrokerStates
-from ktui._tui.cells.partition_lines import partition_lines
+from ktui.tui.cells.partition_cells import BrokerStates
+from ktui.tui.cells.partition_lines import partition_lines
 from tests.tui.builders import partition, topic
 
 

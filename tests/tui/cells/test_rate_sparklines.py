@@ -4,9 +4,9 @@ from random import Random
 
 import pytest
 
-from ktui._adapters.rates.snapshot import RatesSnapshot
-from ktui._tui.cells import sparkline_heights
-from ktui._tui.cells.rate_sparklines import draw, span_s
+from ktui.adapters.rates.snapshot import RatesSnapshot
+from ktui.tui.cells import sparkline_heights
+from ktui.tui.cells.rate_sparklines import draw, span_s
 from tests.adapters.rates.arrivals import arrivals, watch
 from tests.adapters.rates.samples import Cluster, topic
 

@@ -4,25 +4,25 @@ from dataclasses import replace
 
 import pytest
 
-from ktui._adapters.rates.exact import BrokerRates
-from ktui._adapters.rates.keys import BytesRate, RateMethod
-from ktui._adapters.rates.meter import OwnTraffic
-from ktui._adapters.rates.snapshot import EMPTY_RATES
-from ktui._tui.cells.byte_rates import bytes_cell, format_byte_rate
-from ktui._tui.cells.rates import RateRenderer, shared_scale_max
-from ktui._tui.lists.slices import run_steps_sync
-from ktui._tui.lists.topic_order import sort_topics
-from ktui._tui.text.formats import rate
-from ktui._tui.text.header import HeaderContext, header_segments
-from ktui._tui.text.rates_help import throughput_help_lines
-from ktui._tui.text.times import TimeFormatter
-from ktui._tui.views.brokers import rows as brokers
-from ktui._tui.views.brokers.rows import LOG_DIRECTORIES
-from ktui._tui.views.partitions import rows as partitions
-from ktui._tui.views.partitions.rows import PartitionRowContext, partition_row
-from ktui._tui.views.topic.summary import summary_lines
-from ktui._tui.views.topics import rows as topics
-from ktui._widgets.text.cells import plain
+from ktui.adapters.rates.exact import BrokerRates
+from ktui.adapters.rates.keys import BytesRate, RateMethod
+from ktui.adapters.rates.meter import OwnTraffic
+from ktui.adapters.rates.snapshot import EMPTY_RATES
+from ktui.tui.cells.byte_rates import bytes_cell, format_byte_rate
+from ktui.tui.cells.rates import RateRenderer, shared_scale_max
+from ktui.tui.lists.slices import run_steps_sync
+from ktui.tui.lists.topic_order import sort_topics
+from ktui.tui.text.formats import rate
+from ktui.tui.text.header import HeaderContext, header_segments
+from ktui.tui.text.rates_help import throughput_help_lines
+from ktui.tui.text.times import TimeFormatter
+from ktui.tui.views.brokers import rows as brokers
+from ktui.tui.views.brokers.rows import LOG_DIRECTORIES
+from ktui.tui.views.partitions import rows as partitions
+from ktui.tui.views.partitions.rows import PartitionRowContext, partition_row
+from ktui.tui.views.topic.summary import summary_lines
+from ktui.tui.views.topics import rows as topics
+from ktui.widgets.text.cells import plain
 from tests.tui.builders import NOW, partition, small, topic
 from tests.tui.rate_builders import busy, rates
 

@@ -6,7 +6,7 @@ from collections.abc import Iterator
 
 import click
 
-from ktui._tui.cli.root import command_line
+from ktui.tui.cli.root import command_line
 
 
 def _leaves(command: click.Command, path: str) -> Iterator[tuple[str, click.Command]]:

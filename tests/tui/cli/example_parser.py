@@ -6,11 +6,11 @@ from typing import Any
 
 import click
 
-from ktui._adapters.changes.registry import OPERATIONS_BY_NAME
-from ktui._tui.cli.changes.change_command import ChangeCommand, parse_field_values
-from ktui._tui.cli.help_pages import command_path
-from ktui._tui.cli.records.tail import build_tail_spec
-from ktui._tui.cli.root import command_line
+from ktui.adapters.changes.registry import OPERATIONS_BY_NAME
+from ktui.tui.cli.changes.change_command import ChangeCommand, parse_field_values
+from ktui.tui.cli.help_pages import command_path
+from ktui.tui.cli.records.tail import build_tail_spec
+from ktui.tui.cli.root import command_line
 
 REPLACED_FIELDS: dict[str, dict[str, Any]] = {
     "group reset": {"group": "billing"},

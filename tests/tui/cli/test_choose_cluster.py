@@ -10,12 +10,12 @@ import click
 import pytest
 from platformdirs import user_config_path
 
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.common.addresses import Address
-from ktui._tui.cli import console
-from ktui._tui.cli.choose_cluster import ClusterPicker
-from ktui._tui.cli.options import add_connection_options
-from ktui._tui.connect.choices import UseProfile, UseTarget
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.addresses import Address
+from ktui.tui.cli import console
+from ktui.tui.cli.choose_cluster import ClusterPicker
+from ktui.tui.cli.options import add_connection_options
+from ktui.tui.connect.choices import UseProfile, UseTarget
 
 TYPED = ConnectionConfig(bootstrap_servers=(Address("other", 9092),))
 
@@ -25,7 +25,7 @@ def picker_for(monkeypatch: pytest.MonkeyPatch) -> Callable[..., ClusterPicker |
     """Return a function that starts a console with the given arguments and returns its picker, which picks
     TYPED."""
     form = SimpleNamespace(run=lambda: UseTarget(TYPED), failure=None)
-    monkeypatch.setattr("ktui._tui.connect.app.ConnectApp", lambda *_, **__: form)
+    monkeypatch.setattr("ktui.tui.connect.app.ConnectApp", lambda *_, **__: form)
     given: list[ClusterPicker | None] = []
 
     def run_console(_: ConnectionConfig, *, ask: ClusterPicker | None, **__: Any) -> int:
@@ -88,7 +88,7 @@ def test_options_such_as_allow_writes_are_dropped_when_switching_to_another_clus
     assert (typed_cluster.expect_cluster_id, typed_cluster.live_log) == (None, False)
 
     form = SimpleNamespace(run=lambda: UseProfile("prod"), failure=None)
-    monkeypatch.setattr("ktui._tui.connect.app.ConnectApp", lambda *_, **__: form)
+    monkeypatch.setattr("ktui.tui.connect.app.ConnectApp", lambda *_, **__: form)
     with click.Context(click.Command("ktui")):
         prod = picker(left)
     assert (prod.is_locked, prod.is_read_only, prod.live_log) == (True, True, False)

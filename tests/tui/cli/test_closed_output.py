@@ -10,7 +10,7 @@ from contextlib import contextmanager
 
 import pytest
 
-from ktui._tui.cli.printing import print_change_result, print_lines
+from ktui.tui.cli.printing import print_change_result, print_lines
 from tests.tui.cli.shell_runner import shell
 
 FULL = "/dev/full"

@@ -10,22 +10,22 @@ from typing import Any, Final
 
 import pytest
 
-from ktui._adapters.acls.queries import fetch_acls, fetch_quotas, fetch_users
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.client.connections.lane import Lane
-from ktui._adapters.client.requests.topic_partitions import describe_topic_partitions
-from ktui._adapters.cluster.model import BrokerState, ClusterSnapshot, Mode
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.errors import AdapterError, AuthorizationError, NotSupportedError
-from ktui._adapters.live.diagnostics import ConnectionCheck, diagnose_cluster
-from ktui._adapters.live.oneshot import open_cluster
-from ktui._adapters.polling.hidden_topics import HiddenTopics
-from ktui._adapters.polling.mode_and_log_dirs import LogDirsPoller
-from ktui._tui.cli.cluster.status_check import health_exit_code
-from ktui._tui.cli.cluster.status_json import status_document
-from ktui._tui.cli.cluster.status_text import status_lines
-from ktui._tui.cli.exits import ExitCode, exit_code_for
+from ktui.adapters.acls.queries import fetch_acls, fetch_quotas, fetch_users
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.requests.topic_partitions import describe_topic_partitions
+from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, Mode
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import AdapterError, AuthorizationError, NotSupportedError
+from ktui.adapters.live.diagnostics import ConnectionCheck, diagnose_cluster
+from ktui.adapters.live.oneshot import open_cluster
+from ktui.adapters.polling.hidden_topics import HiddenTopics
+from ktui.adapters.polling.mode_and_log_dirs import LogDirsPoller
+from ktui.tui.cli.cluster.status_check import health_exit_code
+from ktui.tui.cli.cluster.status_json import status_document
+from ktui.tui.cli.cluster.status_text import status_lines
+from ktui.tui.cli.exits import ExitCode, exit_code_for
 from tests.support.clusters.foreign import BROKERS, CLUSTER_ID, MISSING, OPTIONAL, TOPIC, Foreign, refusing
 from tests.support.patience import PROCESS_PATIENCE_S
 from tests.support.programs.commands import run_command

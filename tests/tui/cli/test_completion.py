@@ -12,12 +12,12 @@ from pathlib import Path
 
 import pytest
 
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.common.addresses import parse_addresses
-from ktui._tui.cli import saved_names
-from ktui._tui.cli.saved_names import save_names
-from ktui._tui.profiles.config import config_path, read_config
-from ktui._tui.profiles.connection import profile_connection_config
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.addresses import parse_addresses
+from ktui.tui.cli import saved_names
+from ktui.tui.cli.saved_names import save_names
+from ktui.tui.profiles.config import config_path, read_config
+from ktui.tui.profiles.connection import profile_connection_config
 from tests.support.clusters.foreign import Foreign
 from tests.support.patience import PROCESS_PATIENCE_S
 from tests.support.programs.terminal import Terminal

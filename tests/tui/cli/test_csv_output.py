@@ -7,8 +7,8 @@ import sys
 import click
 import pytest
 
-from ktui._tui.cli.csv_output import print_csv
-from ktui._tui.cli.root import command_line
+from ktui.tui.cli.csv_output import print_csv
+from ktui.tui.cli.root import command_line
 from tests.tui.cli.command_tree import COMMANDS, flags_of
 
 LIST_COMMANDS = [

@@ -7,8 +7,8 @@ from collections.abc import Iterator
 
 import pytest
 
-from ktui._adapters.client.protocol.error_codes import ErrorCode, error_for_code
-from ktui._tui.cli import exits
+from ktui.adapters.client.protocol.error_codes import ErrorCode, error_for_code
+from ktui.tui.cli import exits
 
 
 @pytest.fixture

@@ -9,21 +9,21 @@ from unittest.mock import Mock
 import click
 import pytest
 
-from ktui._adapters.cluster.model import THROTTLE, ReadFailure
-from ktui._adapters.common.suggestions import suggest, unbroken
-from ktui._adapters.polling.throttles import LEFTOVER_THROTTLE_MESSAGE
-from ktui._adapters.problems.model import SuggestedAction
-from ktui._adapters.records.record import Record, TimestampType
-from ktui._tui.cli.changes.run_change import prompt_line
-from ktui._tui.cli.cluster.status_text import status_lines
-from ktui._tui.cli.examples import EXAMPLES
-from ktui._tui.cli.fitting.facts import fit_facts
-from ktui._tui.cli.fitting.layout import Column
-from ktui._tui.cli.fitting.prose import printed_width, wrap
-from ktui._tui.cli.fitting.table import fitted_lines
-from ktui._tui.cli.fitting.width import fit_text
-from ktui._tui.cli.groups.text import describe_lines
-from ktui._tui.cli.records.tail_text import record_line
+from ktui.adapters.cluster.model import THROTTLE, ReadFailure
+from ktui.adapters.common.suggestions import suggest, unbroken
+from ktui.adapters.polling.throttles import LEFTOVER_THROTTLE_MESSAGE
+from ktui.adapters.problems.model import SuggestedAction
+from ktui.adapters.records.record import Record, TimestampType
+from ktui.tui.cli.changes.run_change import prompt_line
+from ktui.tui.cli.cluster.status_text import status_lines
+from ktui.tui.cli.examples import EXAMPLES
+from ktui.tui.cli.fitting.facts import fit_facts
+from ktui.tui.cli.fitting.layout import Column
+from ktui.tui.cli.fitting.prose import printed_width, wrap
+from ktui.tui.cli.fitting.table import fitted_lines
+from ktui.tui.cli.fitting.width import fit_text
+from ktui.tui.cli.groups.text import describe_lines
+from ktui.tui.cli.records.tail_text import record_line
 from tests.support.loaded_modules import REPORT, loaded_by
 from tests.support.production.catalogue import ORDERS, TOPICS
 from tests.support.programs.terminal import Terminal
@@ -126,13 +126,13 @@ def test_empty_essential_value_is_shown_below_its_row():
 
 
 def test_message_survives_the_removal_of_the_installation(monkeypatch):
-    monkeypatch.setattr("ktui._tui.cli.fitting.width.output_width", lambda _: 40)
-    monkeypatch.setitem(sys.modules, "ktui._tui.cli.fitting.prose", None)
+    monkeypatch.setattr("ktui.tui.cli.fitting.width.output_width", lambda _: 40)
+    monkeypatch.setitem(sys.modules, "ktui.tui.cli.fitting.prose", None)
     assert fit_text("word " * 20) == "word " * 20
 
 
 def test_errors_and_a_piped_tail_do_not_load_rich():
-    _, loaded = loaded_by(f"import ktui._tui.cli.fitting.prose, ktui._tui.cli.records.tail_runner; {REPORT}")
+    _, loaded = loaded_by(f"import ktui.tui.cli.fitting.prose, ktui.tui.cli.records.tail_runner; {REPORT}")
     assert "rich" not in loaded
 
 
@@ -156,7 +156,7 @@ def test_tail_cuts_headers_before_the_value():
 @pytest.mark.parametrize(("pipe", "columns", "is_fitted"), [("", 60, True), ("| cat", 60, False)])
 def test_only_text_for_a_terminal_is_fitted(pipe, columns, is_fitted):
     script = (
-        "from ktui._tui.cli.printing import *; from ktui._tui.cli.text_table import *;"
+        "from ktui.tui.cli.printing import *; from ktui.tui.cli.text_table import *;"
         "print_json({'a': [1] * 40}); print_text(['word ' * 20, *table_lines(['ID', 'EMPTY'], [['1', '-']])])"
     )
     command = ["/bin/sh", "-c", f"{shlex.join([sys.executable, '-c', script])} {pipe}"]
@@ -187,13 +187,13 @@ def test_long_impact_of_a_short_problem_stays_out_of_the_next_column(width):
     ],
 )
 def test_plan_is_aligned_only_on_a_terminal_with_room(width, is_ascii, first, monkeypatch):
-    monkeypatch.setattr("ktui._tui.cli.fitting.facts.output_width", lambda _: width)
+    monkeypatch.setattr("ktui.tui.cli.fitting.facts.output_width", lambda _: width)
     monkeypatch.setenv("KTUI_ASCII", is_ascii)
     assert fit_facts(["t-9   1,2 → 3", "  next: a", "t-10   1 → 2"])[:2] == [first, "  next: a"]
 
 
 async def test_prompt_wraps_the_plan_but_not_the_name_to_type(monkeypatch, capsys):
-    monkeypatch.setattr("ktui._tui.cli.fitting.width.output_width", lambda _: 40)
+    monkeypatch.setattr("ktui.tui.cli.fitting.width.output_width", lambda _: 40)
     monkeypatch.setattr(sys, "stdin", Mock(readline=lambda: "\n"))
     question = f"Type {'my group ' * 5}to continue: "
     await prompt_line(f"{'word ' * 12}\n{question}")
@@ -212,7 +212,7 @@ def test_footnote_spells_out_eligible():
 
 @pytest.mark.parametrize("width", [80, None])
 def test_status_never_repeats_the_throttle_command_without_its_cluster(width, monkeypatch):
-    monkeypatch.setattr("ktui._tui.cli.cluster.status_text.output_width", lambda: width)
+    monkeypatch.setattr("ktui.tui.cli.cluster.status_text.output_width", lambda: width)
     fault = ReadFailure(what=THROTTLE, where="broker 1", reason=LEFTOVER_THROTTLE_MESSAGE, since=0.0)
     problems = [Mock(next=SuggestedAction.CLEAR_THROTTLE)]
     *_, line = status_lines(replace(small(), faults=(fault,)), limit=None, problems=problems)
@@ -220,14 +220,14 @@ def test_status_never_repeats_the_throttle_command_without_its_cluster(width, mo
 
 
 def test_group_summary_has_no_label_without_a_value(monkeypatch):
-    monkeypatch.setattr("ktui._tui.cli.groups.text.output_width", lambda: 80)
+    monkeypatch.setattr("ktui.tui.cli.groups.text.output_width", lambda: 80)
     group = detail("billing", part(0, 9, None), part(1, 5, 9))
     _, summary, *_ = describe_lines(listed("billing"), group, {}, is_coloured=False)
     assert not {"trend", "status"} & set(summary.split())
 
 
 def test_member_id_is_shortened_in_ascii_without_utf8(monkeypatch):
-    monkeypatch.setattr("ktui._tui.cli.groups.text.output_width", lambda: 80)
+    monkeypatch.setattr("ktui.tui.cli.groups.text.output_width", lambda: 80)
     monkeypatch.setenv("LC_ALL", "C")
     group = detail("billing", members=[replace(READER, id=f"{READER.client_id}-9f3f")])
     *_, member = describe_lines(listed("billing"), group, {}, is_coloured=False)

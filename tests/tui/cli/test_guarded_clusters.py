@@ -9,23 +9,23 @@ from dataclasses import replace
 
 import pytest
 
-from ktui._adapters.changes.guard import GuardName
-from ktui._adapters.changes.topic_spec import DeleteTopic
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.client.connections.guarded_profiles import recognize
-from ktui._adapters.common.addresses import parse_addresses
-from ktui._adapters.common.decoded_text import RecordPart
-from ktui._adapters.common.errors import ConfigError, GuardError
-from ktui._adapters.live import diagnostics
-from ktui._adapters.live.problem_detector import ProblemDetector
-from ktui._adapters.live.state_publisher import ClusterState
-from ktui._tui.actions.page_stack import Location
-from ktui._tui.application import startup_preview
-from ktui._tui.cli.cluster.doctor import _check_brokers
-from ktui._tui.cli.console import run_console
-from ktui._tui.cli.guarded_clusters import for_reading, with_known_profiles
-from ktui._tui.profiles.config import config_path, read_config
-from ktui._tui.tty.charset import Charset
+from ktui.adapters.changes.guard import GuardName
+from ktui.adapters.changes.topic_spec import DeleteTopic
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.connections.guarded_profiles import recognize
+from ktui.adapters.common.addresses import parse_addresses
+from ktui.adapters.common.decoded_text import RecordPart
+from ktui.adapters.common.errors import ConfigError, GuardError
+from ktui.adapters.live import diagnostics
+from ktui.adapters.live.problem_detector import ProblemDetector
+from ktui.adapters.live.state_publisher import ClusterState
+from ktui.tui.actions.page_stack import Location
+from ktui.tui.application import startup_preview
+from ktui.tui.cli.cluster.doctor import _check_brokers
+from ktui.tui.cli.console import run_console
+from ktui.tui.cli.guarded_clusters import for_reading, with_known_profiles
+from ktui.tui.profiles.config import config_path, read_config
+from ktui.tui.tty.charset import Charset
 from tests.adapters.changes.examples import EXAMPLES
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.support.programs.emulator import Emulator
@@ -187,8 +187,8 @@ async def test_open_records_screen_follows_the_masks_of_the_cluster_that_respond
 
 def test_broken_file_gives_a_visitor_no_unmasked_console(monkeypatch):
     target = target_with(ENFORCED + MASKED + "[")
-    monkeypatch.setattr("ktui._tui.tty.terminal.is_served", lambda: True)
-    monkeypatch.setattr("ktui._tui.tty.terminal.unsupported_terminal_reason", lambda: None)
-    monkeypatch.setattr("ktui._tui.tty.terminal.prepare", pytest.fail)
+    monkeypatch.setattr("ktui.tui.tty.terminal.is_served", lambda: True)
+    monkeypatch.setattr("ktui.tui.tty.terminal.unsupported_terminal_reason", lambda: None)
+    monkeypatch.setattr("ktui.tui.tty.terminal.prepare", pytest.fail)
     with pytest.raises(ConfigError):
         run_console(target)

@@ -9,15 +9,15 @@ from unittest.mock import AsyncMock
 
 import pytest
 
-from ktui._adapters.common.errors import ConfigError
-from ktui._tui.cli.configs import commands as config_commands
-from ktui._tui.cli.configs import reading as config_reading
-from ktui._tui.cli.guesses.flags import ALIASES, IMPLIED, SHORT_FLAGS
-from ktui._tui.cli.guesses.vocabulary import POINTERS, SAME_COMMANDS
-from ktui._tui.cli.help_pages import command_path
-from ktui._tui.cli.root import command_line
-from ktui._tui.cli.suggestions import GUARD_OPTIONS
-from ktui._tui.profiles.config import config_path
+from ktui.adapters.common.errors import ConfigError
+from ktui.tui.cli.configs import commands as config_commands
+from ktui.tui.cli.configs import reading as config_reading
+from ktui.tui.cli.guesses.flags import ALIASES, IMPLIED, SHORT_FLAGS
+from ktui.tui.cli.guesses.vocabulary import POINTERS, SAME_COMMANDS
+from ktui.tui.cli.help_pages import command_path
+from ktui.tui.cli.root import command_line
+from ktui.tui.cli.suggestions import GUARD_OPTIONS
+from ktui.tui.profiles.config import config_path
 from tests.tui.cli.command_tree import COMMANDS, flags_of
 from tests.tui.cli.example_parser import parse
 from tests.tui.cli.usage_errors import usage_error

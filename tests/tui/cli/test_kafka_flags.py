@@ -9,9 +9,9 @@ from typing import Any
 
 import pytest
 
-from ktui._tui.cli.kafka_hints import HINTS
-from ktui._tui.cli.root import command_line
-from ktui._tui.cli.suggestions import GUARD_OPTIONS
+from ktui.tui.cli.kafka_hints import HINTS
+from ktui.tui.cli.root import command_line
+from ktui.tui.cli.suggestions import GUARD_OPTIONS
 from tests.tui.cli.command_tree import COMMANDS, flags_of
 from tests.tui.cli.example_parser import check_values, parse
 from tests.tui.cli.usage_errors import usage_error

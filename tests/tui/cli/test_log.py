@@ -7,9 +7,9 @@ from pathlib import Path
 
 import pytest
 
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.common.secret import Secret
-from ktui._tui.cli.log import start_log
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.common.secret import Secret
+from ktui.tui.cli.log import start_log
 from tests.support.network.non_kafka_servers import closed_port
 from tests.support.programs.terminal import ktui
 
@@ -65,7 +65,7 @@ def test_secrets_are_redacted_from_every_kind_of_log_message(tmp_path: Path) -> 
 
 def test_aiokafka_connection_errors_are_not_logged_even_at_debug_level(tmp_path: Path) -> None:
     """ktui reports the library's errors itself, and the library's log may contain request data."""
-    from ktui._adapters.client.connections import connection  # noqa: F401
+    from ktui.adapters.client.connections import connection  # noqa: F401
 
     start_log(str(tmp_path / "log"), "debug")
     logging.getLogger("aiokafka.conn").error("Unexpected exception")

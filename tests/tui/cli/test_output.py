@@ -11,9 +11,9 @@ import pytest
 from tests.support.patience import PROCESS_PATIENCE_S
 
 PROGRAM = """
-from ktui._tui.cli.exits import run_command
-from ktui._tui.cli.output import AsyncStdout
-from ktui._tui.cli.printing import print_lines
+from ktui.tui.cli.exits import run_command
+from ktui.tui.cli.output import AsyncStdout
+from ktui.tui.cli.printing import print_lines
 
 async def work():
     {work}

@@ -3,7 +3,7 @@ from __future__ import annotations
 import click
 import pytest
 
-from ktui._tui.cli.param_types import Bytes, Seconds, Speed
+from ktui.tui.cli.param_types import Bytes, Seconds, Speed
 
 
 @pytest.mark.parametrize(("text", "seconds"), [("20", 20.0), ("0.5", 0.5), ("20s", 20.0), ("2h", 7_200.0)])

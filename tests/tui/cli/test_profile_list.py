@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from ktui._tui.profiles.config import config_path
+from ktui.tui.profiles.config import config_path
 from tests.tui.cli.ktui_runner import ktui
 
 

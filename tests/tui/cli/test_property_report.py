@@ -7,11 +7,11 @@ from pathlib import Path
 import click
 import pytest
 
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._tui.cli.connection_notes import connection_notes
-from ktui._tui.cli.property_report import property_lines
-from ktui._tui.profiles.client_settings import parse_client_security
-from ktui._tui.profiles.table import ConfigTable
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.tui.cli.connection_notes import connection_notes
+from ktui.tui.cli.property_report import property_lines
+from ktui.tui.profiles.client_settings import parse_client_security
+from ktui.tui.profiles.table import ConfigTable
 
 APPLICATION = {
     "security.protocol": "SASL_SSL", "sasl.mechanisms": "PLAIN", "sasl.username": "ops", "sasl.password": "hunter2",

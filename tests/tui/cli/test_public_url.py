@@ -7,8 +7,8 @@ import re
 
 import pytest
 
-from ktui._adapters.common.errors import ConfigError
-from ktui._tui.cli.public_url import parse_public_url
+from ktui.adapters.common.errors import ConfigError
+from ktui.tui.cli.public_url import parse_public_url
 
 
 @pytest.mark.parametrize(
@@ -47,7 +47,7 @@ async def proxied(capsys):
     pytest.importorskip("textual_serve")
     from aiohttp.test_utils import TestClient, TestServer
 
-    from ktui._tui.cli.web_server import ConsoleServer
+    from ktui.tui.cli.web_server import ConsoleServer
 
     server = ConsoleServer(
         "false hunter2", host="0.0.0.0", proxy=parse_public_url("https://tools.example/kafka")

@@ -8,7 +8,7 @@ from typing import Final
 import click
 import pytest
 
-from ktui._tui.cli.root import command_line
+from ktui.tui.cli.root import command_line
 
 NOT_STRICT: Final = {
     "status", "events", "completion", "doctor", "tail", "watch", "record", "replay", "demo", "serve",

@@ -9,9 +9,9 @@ from pathlib import Path
 
 import pytest
 
-from ktui._tui.cli.recordings import demo
-from ktui._tui.cli.root import command_line
-from ktui._tui.cli.schemas import commands as schemas
+from ktui.tui.cli.recordings import demo
+from ktui.tui.cli.root import command_line
+from ktui.tui.cli.schemas import commands as schemas
 from tests.support.network.non_kafka_servers import closed_port
 from tests.tui.cli.ktui_runner import ktui
 
@@ -138,7 +138,7 @@ def test_user_without_a_home_directory_gets_a_config_error_instead_of_a_tracebac
     unknown = (
         "import os, pwd; pwd.getpwuid = {}.__getitem__; del os.environ['HOME'], os.environ['XDG_CONFIG_HOME']"
     )
-    start = "import sys; from ktui._tui.cli import main; sys.argv[1:] = ['status', '-p', 'prod']; main()"
+    start = "import sys; from ktui.tui.cli import main; sys.argv[1:] = ['status', '-p', 'prod']; main()"
     done = subprocess.run(
         [sys.executable, "-c", f"{unknown}; {start}"], capture_output=True, text=True, check=False
     )

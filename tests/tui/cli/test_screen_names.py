@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
-from ktui._tui.actions.page_stack import Location
-from ktui._tui.actions.paths import parse_location
-from ktui._tui.actions.screens import SCREENS as CATALOGUE
-from ktui._tui.cli.recordings.demo import demo
-from ktui._tui.cli.recordings.replay import replay
-from ktui._tui.cli.root import command_line
-from ktui._tui.cli.screens import RECORDED, SCREENS, SYNONYMS
-from ktui._tui.console.settings import ConsoleSettings
+from ktui.tui.actions.page_stack import Location
+from ktui.tui.actions.paths import parse_location
+from ktui.tui.actions.screens import SCREENS as CATALOGUE
+from ktui.tui.cli.recordings.demo import demo
+from ktui.tui.cli.recordings.replay import replay
+from ktui.tui.cli.root import command_line
+from ktui.tui.cli.screens import RECORDED, SCREENS, SYNONYMS
+from ktui.tui.console.settings import ConsoleSettings
 
 TOP_LEVEL = [screen for screen in CATALOGUE if screen.help and not screen.argument.is_required]
 

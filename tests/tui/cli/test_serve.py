@@ -14,8 +14,8 @@ from typing import TYPE_CHECKING, Any, Final
 import psutil
 import pytest
 
-from ktui._adapters.common.addresses import is_loopback
-from ktui._adapters.common.errors import ConfigError
+from ktui.adapters.common.addresses import is_loopback
+from ktui.adapters.common.errors import ConfigError
 from tests.support.network import non_kafka_servers, sshd
 from tests.support.network.proxies import Socks
 from tests.support.patience import PROCESS_PATIENCE_S
@@ -95,7 +95,7 @@ def test_serve_refuses_to_start_if_textual_serve_lacks_a_method_that_ktui_overri
     part: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     server = pytest.importorskip("textual_serve.server")
-    from ktui._tui.cli.web_server import ConsoleServer
+    from ktui.tui.cli.web_server import ConsoleServer
 
     monkeypatch.delattr(server.Server, part)
     monkeypatch.setattr(server.web, "run_app", lambda *_, **__: pytest.fail("it listens"))
@@ -109,7 +109,7 @@ async def test_websocket_request_that_bypasses_host_validation_is_rejected_with_
     from aiohttp import web
     from aiohttp.test_utils import TestClient, TestServer
 
-    from ktui._tui.cli.web_server import ConsoleServer
+    from ktui.tui.cli.web_server import ConsoleServer
 
     page = ConsoleServer("true", host="127.0.0.1")
     async with TestClient(TestServer(await server.Server._make_app(page))) as visitor:
@@ -211,7 +211,7 @@ async def page() -> AsyncIterator[TestClient[Any, Any]]:
     pytest.importorskip("textual_serve")
     from aiohttp.test_utils import TestClient, TestServer
 
-    from ktui._tui.cli.web_server import ConsoleServer
+    from ktui.tui.cli.web_server import ConsoleServer
 
     async with TestClient(TestServer(await ConsoleServer("false", host="0.0.0.0")._make_app())) as client:
         yield client
@@ -289,7 +289,7 @@ def test_host_header_is_accepted_only_if_it_matches_the_bind_address(
     listens: str, host_header: str, expected: bool
 ) -> None:
     pytest.importorskip("textual_serve")
-    from ktui._tui.cli.web_server import is_allowed_host
+    from ktui.tui.cli.web_server import is_allowed_host
 
     assert is_allowed_host(listens, host_header) is expected
 
@@ -298,7 +298,7 @@ async def test_serve_returns_403_if_the_host_header_names_another_host() -> None
     pytest.importorskip("textual_serve")
     from aiohttp.test_utils import TestClient, TestServer
 
-    from ktui._tui.cli.web_server import ConsoleServer
+    from ktui.tui.cli.web_server import ConsoleServer
 
     other = {"Host": "elsewhere.example:8000", "Origin": "http://elsewhere.example:8000"}
     async with TestClient(TestServer(await ConsoleServer("false", host="127.0.0.1")._make_app())) as client:

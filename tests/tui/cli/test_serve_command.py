@@ -9,9 +9,9 @@ from unittest.mock import Mock
 
 import pytest
 
-from ktui._tui.cli.console import exit_console
-from ktui._tui.cli.root import command_line
-from ktui._tui.cli.serve import serve, visitor_command
+from ktui.tui.cli.console import exit_console
+from ktui.tui.cli.root import command_line
+from ktui.tui.cli.serve import serve, visitor_command
 
 NOTHING: Final[dict[str, Any]] = {
     "bootstrap_server": "b1:9092", "zookeeper": None, "profile": None, "read_only": False, "allow_writes": True,
@@ -31,7 +31,7 @@ def test_serve_with_a_profile_ignores_the_bootstrap_server_environment_variable(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     pytest.importorskip("textual_serve")
-    from ktui._tui.cli.web_server import ConsoleServer
+    from ktui.tui.cli.web_server import ConsoleServer
 
     (tmp_path / "ktui").mkdir()
     (tmp_path / "ktui" / "config.toml").write_text('[profiles.a]\nbootstrap_servers = ["b1:9092"]')
@@ -50,7 +50,7 @@ def test_serve_passes_the_connect_and_schema_registry_options_to_each_browser_co
     before: int, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     pytest.importorskip("textual_serve")
-    from ktui._tui.cli.web_server import ConsoleServer
+    from ktui.tui.cli.web_server import ConsoleServer
 
     monkeypatch.setattr(sys, "stdin", sys.stdin)
     commands: list[str] = []
@@ -68,8 +68,8 @@ def test_served_console_exits_129_without_an_error_report_on_a_broken_pipe(
     error: Exception, code: int, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("TEXTUAL_DRIVER", "textual.drivers.web_driver:WebDriver")
-    monkeypatch.setattr("ktui._tui.tty.terminal.leave", lambda code, _: sys.exit(code))
-    monkeypatch.setattr("ktui._tui.cli.console.report_internal_error", lambda _: 2)
+    monkeypatch.setattr("ktui.tui.tty.terminal.leave", lambda code, _: sys.exit(code))
+    monkeypatch.setattr("ktui.tui.cli.console.report_internal_error", lambda _: 2)
     with pytest.raises(SystemExit, match=f"^{code}$"):
         exit_console(Mock(failure=error), Mock())
 
@@ -93,6 +93,6 @@ def test_serve_warns_if_visitors_may_bypass_masks(setting, options, warns, tmp_p
     )
     monkeypatch.setenv("XDG_CONFIG_HOME", str(tmp_path))
     monkeypatch.setattr(sys, "stdin", sys.stdin)
-    monkeypatch.setattr("ktui._tui.cli.web_server.ConsoleServer.serve", lambda _: None)
+    monkeypatch.setattr("ktui.tui.cli.web_server.ConsoleServer.serve", lambda _: None)
     serve.main(options.split(), standalone_mode=False)
     assert ("--profile prod" in capsys.readouterr().err) is warns

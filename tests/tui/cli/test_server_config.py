@@ -8,17 +8,17 @@ from pathlib import Path
 import click
 import pytest
 
-from ktui._adapters.authentication import server_properties
-from ktui._adapters.changes.shell import format_ktui_command
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.zookeeper.connection.zk_config import load_target_zk_config
-from ktui._tui.cli.cluster_switcher import ClusterSwitcher
-from ktui._tui.cli.connection_notes import connection_notes
-from ktui._tui.cli.options import add_connection_options
-from ktui._tui.cli.target import target_from_options
-from ktui._tui.profiles.config import config_path
+from ktui.adapters.authentication import server_properties
+from ktui.adapters.changes.shell import format_ktui_command
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.zookeeper.connection.zk_config import load_target_zk_config
+from ktui.tui.cli.cluster_switcher import ClusterSwitcher
+from ktui.tui.cli.connection_notes import connection_notes
+from ktui.tui.cli.options import add_connection_options
+from ktui.tui.cli.target import target_from_options
+from ktui.tui.profiles.config import config_path
 from tests.support.keytool_stores import STORES
 from tests.support.sample_files import write_samples
 
@@ -170,7 +170,7 @@ SASL = (
 def test_zookeeper_sasl_is_skipped_if_its_optional_library_is_not_installed(
     client: str, notes: int, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("ktui._adapters.zookeeper.connection.zk_sasl.find_spec", lambda _: None)
+    monkeypatch.setattr("ktui.adapters.zookeeper.connection.zk_sasl.find_spec", lambda _: None)
     Path("kafka_server_jaas.conf").write_text(f"KafkaServer {{ {PLAIN} }}; Client {{ {client} }};")
     found = server(f"{SASL}PLAIN zookeeper.connect=127.0.0.1:1")
     assert load_target_zk_config(found).sasl is None

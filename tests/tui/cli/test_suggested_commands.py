@@ -12,20 +12,20 @@ from pathlib import Path
 import click
 import pytest
 
-from ktui._adapters.changes.reassignments.batched.advice import how_to_continue
-from ktui._adapters.changes.reassignments.throttle import CLEAR_THROTTLE_COMMAND
-from ktui._adapters.client.connections.cluster_options import cluster_options, options_with_zookeeper
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.suggestions import naming_cluster, split_commands, suggest
-from ktui._adapters.problems.model import Problem, ProblemKind, ProblemSubject, Severity, SuggestedAction
-from ktui._tui.cli.connect_option import with_connect
-from ktui._tui.cli.fitting.prose import wrap
-from ktui._tui.cli.options import connection_options
-from ktui._tui.cli.watch.output import alert_annotations
-from ktui._tui.problems.document import problem_document
-from ktui._tui.text.console_commands import for_console
-from ktui._widgets.text.cells import line, plain
+from ktui.adapters.changes.reassignments.batched.advice import how_to_continue
+from ktui.adapters.changes.reassignments.throttle import CLEAR_THROTTLE_COMMAND
+from ktui.adapters.client.connections.cluster_options import cluster_options, options_with_zookeeper
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.suggestions import naming_cluster, split_commands, suggest
+from ktui.adapters.problems.model import Problem, ProblemKind, ProblemSubject, Severity, SuggestedAction
+from ktui.tui.cli.connect_option import with_connect
+from ktui.tui.cli.fitting.prose import wrap
+from ktui.tui.cli.options import connection_options
+from ktui.tui.cli.watch.output import alert_annotations
+from ktui.tui.problems.document import problem_document
+from ktui.tui.text.console_commands import for_console
+from ktui.widgets.text.cells import line, plain
 from tests.adapters.changes.examples import EXAMPLES
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.tui.cli.changes.change_runner import executor_for

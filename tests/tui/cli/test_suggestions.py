@@ -9,10 +9,10 @@ from typing import Any
 
 import pytest
 
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.common.errors import RequestError
-from ktui._tui.cli import missing_names, suggestions
-from ktui._tui.cli.context_keys import TARGET
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.common.errors import RequestError
+from ktui.tui.cli import missing_names, suggestions
+from ktui.tui.cli.context_keys import TARGET
 from tests.tui.cli.example_parser import parse
 from tests.tui.cli.usage_errors import usage_error
 

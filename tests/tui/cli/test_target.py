@@ -9,12 +9,12 @@ import pytest
 from click.testing import CliRunner
 from platformdirs import user_config_path
 
-from ktui._adapters.authentication.security import SecurityProtocol
-from ktui._adapters.changes.shell import format_ktui_command
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.errors import ConfigError
-from ktui._tui.cli.options import connection_options
+from ktui.adapters.authentication.security import SecurityProtocol
+from ktui.adapters.changes.shell import format_ktui_command
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import ConfigError
+from ktui.tui.cli.options import connection_options
 
 CONFIG = """
 [profiles.prod]

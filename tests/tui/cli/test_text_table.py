@@ -1,7 +1,7 @@
 from __future__ import annotations
 
-from ktui._tui.cli.text_table import table_lines
-from ktui._widgets.text.cells import Tone
+from ktui.tui.cli.text_table import table_lines
+from ktui.widgets.text.cells import Tone
 
 
 def test_text_table_columns_are_aligned_and_lines_end_without_spaces() -> None:

@@ -8,11 +8,11 @@ from typing import Any
 import pytest
 from click.testing import CliRunner
 
-from ktui._adapters.cluster.model import ClusterSnapshot, ReadFailure
-from ktui._adapters.rates.keys import MeasuredRate, RateMethod
-from ktui._adapters.rates.sampling.measure import ThroughputMeasurement
-from ktui._tui.cli.topics.commands import topic
-from ktui._tui.cli.topics.reading import TopicListOptions, list_topics
+from ktui.adapters.cluster.model import ClusterSnapshot, ReadFailure
+from ktui.adapters.rates.keys import MeasuredRate, RateMethod
+from ktui.adapters.rates.sampling.measure import ThroughputMeasurement
+from ktui.tui.cli.topics.commands import topic
+from ktui.tui.cli.topics.reading import TopicListOptions, list_topics
 from tests.tui.cli.topics.topic_stage import Stage, stage
 
 __all__ = ["stage"]
@@ -37,7 +37,7 @@ def seconds(monkeypatch: pytest.MonkeyPatch) -> list[float]:
         durations.append(seconds)
         return MEASUREMENT
 
-    monkeypatch.setattr("ktui._adapters.rates.sampling.measure.measure_rates", measure)
+    monkeypatch.setattr("ktui.adapters.rates.sampling.measure.measure_rates", measure)
     return durations
 
 

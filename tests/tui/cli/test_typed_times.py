@@ -8,10 +8,10 @@ from typing import Final
 
 import pytest
 
-from ktui._adapters.parsing.fields import FieldTimeContext, parse_zoned_timestamp
-from ktui._adapters.records.filters.parser import parse_filter
-from ktui._adapters.records.tail_start import Since, parse_start
-from ktui._tui.cli.groups.changing import build_resets
+from ktui.adapters.parsing.fields import FieldTimeContext, parse_zoned_timestamp
+from ktui.adapters.records.filters.parser import parse_filter
+from ktui.adapters.records.tail_start import Since, parse_start
+from ktui.tui.cli.groups.changing import build_resets
 from tests.adapters.records.filters.sample_records import record
 
 AT: Final = "2026-10-25T01:00:00"

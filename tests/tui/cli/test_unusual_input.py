@@ -13,27 +13,27 @@ from unittest.mock import Mock
 import click
 import pytest
 
-from ktui._adapters.acls.model import AclEntry
-from ktui._adapters.changes.acls.ineffective_acls import ineffective_acl_warnings
-from ktui._adapters.changes.groups.offsets_file import read_offsets
-from ktui._adapters.changes.operations.delete_topics import DeleteTopics
-from ktui._adapters.changes.reassignments.reassignment_file import read_reassignment_file
-from ktui._adapters.changes.registry import OPERATIONS_BY_NAME, operation_for
-from ktui._adapters.changes.shell import format_ktui_command
-from ktui._adapters.changes.topic_spec import DeleteTopic
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.records.filters.conditions import DecodedKeyCondition, KeyIs
-from ktui._adapters.records.filters.filter import Filter
-from ktui._adapters.records.partitioning.learner import PartitionerLearner
-from ktui._adapters.records.writing.lines import JsonLineParser, TextLineParser
-from ktui._compat.retired.records import numeric_key_hint
-from ktui._tui.cli.changes.change_command import parse_field_values
-from ktui._tui.cli.groups.changing import _print_offsets
-from ktui._tui.cli.records import produce_runner
-from ktui._tui.cli.records.produce import build_line_parser
-from ktui._tui.profiles.config import _parse_config
+from ktui.adapters.acls.model import AclEntry
+from ktui.adapters.changes.acls.ineffective_acls import ineffective_acl_warnings
+from ktui.adapters.changes.groups.offsets_file import read_offsets
+from ktui.adapters.changes.operations.delete_topics import DeleteTopics
+from ktui.adapters.changes.reassignments.reassignment_file import read_reassignment_file
+from ktui.adapters.changes.registry import OPERATIONS_BY_NAME, operation_for
+from ktui.adapters.changes.shell import format_ktui_command
+from ktui.adapters.changes.topic_spec import DeleteTopic
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.records.filters.conditions import DecodedKeyCondition, KeyIs
+from ktui.adapters.records.filters.filter import Filter
+from ktui.adapters.records.partitioning.learner import PartitionerLearner
+from ktui.adapters.records.writing.lines import JsonLineParser, TextLineParser
+from ktui.tui.cli.changes.change_command import parse_field_values
+from ktui.tui.cli.groups.changing import _print_offsets
+from ktui.tui.cli.records import produce_runner
+from ktui.tui.cli.records.produce import build_line_parser
+from ktui.tui.profiles.config import _parse_config
 from tests.adapters.changes.examples import EXAMPLES
+from tests.support.leftovers.records import numeric_key_hint
 from tests.support.patience import PATIENCE_S
 from tests.tui.cli.example_parser import parse
 from tests.tui.cli.usage_errors import usage_error

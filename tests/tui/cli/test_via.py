@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 
-from ktui._adapters.common.addresses import Address
+from ktui.adapters.common.addresses import Address
 from tests.adapters.client.connections.stub import METADATA, Stub, running
 from tests.adapters.client.requests.metadata.responses import metadata_response, topic
 from tests.adapters.connectors.stub_worker import StubWorker

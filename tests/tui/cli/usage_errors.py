@@ -5,7 +5,7 @@ from __future__ import annotations
 import click
 import pytest
 
-from ktui._tui.cli.root import _format_click_error, command_line
+from ktui.tui.cli.root import _format_click_error, command_line
 
 
 def usage_error(line: str) -> str:

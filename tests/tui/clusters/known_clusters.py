@@ -8,9 +8,9 @@ from pathlib import Path
 
 import pytest
 
-from ktui._tui.clusters.known import KnownClusters
-from ktui._tui.clusters.summary import ClusterSummary
-from ktui._tui.profiles.config import read_config
+from ktui.tui.clusters.known import KnownClusters
+from ktui.tui.clusters.summary import ClusterSummary
+from ktui.tui.profiles.config import read_config
 from tests.support.clients.independent import wait_until
 from tests.support.patience import PATIENCE_S
 

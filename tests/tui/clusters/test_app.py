@@ -8,9 +8,9 @@ from typing import Any
 import pytest
 from textual.pilot import Pilot
 
-from ktui._tui.clusters.app import ClusterListState, ClustersApp, OpenConsole
-from ktui._tui.connect.choices import KeepCluster, UseTarget
-from ktui._tui.profiles.config import read_config
+from ktui.tui.clusters.app import ClusterListState, ClustersApp, OpenConsole
+from ktui.tui.connect.choices import KeepCluster, UseTarget
+from ktui.tui.profiles.config import read_config
 from tests.support.clusters.foreign import Foreign
 from tests.support.network.non_kafka_servers import closed_port
 from tests.support.patience import PATIENCE_S

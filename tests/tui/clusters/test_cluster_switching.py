@@ -9,15 +9,15 @@ from typing import Any
 import click
 import pytest
 
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.common.addresses import parse_addresses
-from ktui._adapters.live.feed import Feed
-from ktui._tui.cli.cluster_switcher import ClusterSwitcher
-from ktui._tui.cli.root import command_line
-from ktui._tui.cli.target import target_from_options
-from ktui._tui.clusters.app import EditProfile
-from ktui._tui.connect.choices import KeepCluster
-from ktui._tui.tty import terminal
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.addresses import parse_addresses
+from ktui.adapters.live.feed import Feed
+from ktui.tui.cli.cluster_switcher import ClusterSwitcher
+from ktui.tui.cli.root import command_line
+from ktui.tui.cli.target import target_from_options
+from ktui.tui.clusters.app import EditProfile
+from ktui.tui.connect.choices import KeepCluster
+from ktui.tui.tty import terminal
 from tests.support.network.non_kafka_servers import closed_port
 from tests.tui.clusters.known_clusters import profile
 
@@ -69,7 +69,7 @@ def test_profile_edit_made_in_the_cluster_list_applies_on_return_to_the_console(
     def edit(file: Path, name: str) -> None:
         file.write_text(file.read_text() + "read_only = true\n")
 
-    monkeypatch.setattr("ktui._tui.profiles.editing.edit_profile", edit)
+    monkeypatch.setattr("ktui.tui.profiles.editing.edit_profile", edit)
     others, given = starting("-p", "prod", "--allow-writes", keys=(EditProfile("prod"), KeepCluster()))
     target = others.choose_next(Feed(target_from_options(given)), "")
     assert (target.name, target.is_read_only, target.allows_writes) == ("prod", True, False)

@@ -13,18 +13,18 @@ from types import SimpleNamespace
 
 import pytest
 
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.cluster.model import NO_BROKER, ReadFailure
-from ktui._adapters.common.addresses import parse_addresses
-from ktui._adapters.live.feed import Feed
-from ktui._adapters.live.state_publisher import ClusterState
-from ktui._adapters.tunnels.login_gate import login_gate_for
-from ktui._adapters.watch import day
-from ktui._adapters.watch.state_store import WatchStateStore
-from ktui._tui.clusters.known import KnownClusters
-from ktui._tui.clusters.summary import ClusterHealth, ClusterSummary
-from ktui._tui.clusters.watched import NOT_RESPONDING, _evaluate_health
-from ktui._tui.profiles.connection import profile_connection_config
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.cluster.model import NO_BROKER, ReadFailure
+from ktui.adapters.common.addresses import parse_addresses
+from ktui.adapters.live.feed import Feed
+from ktui.adapters.live.state_publisher import ClusterState
+from ktui.adapters.tunnels.login_gate import login_gate_for
+from ktui.adapters.watch import day
+from ktui.adapters.watch.state_store import WatchStateStore
+from ktui.tui.clusters.known import KnownClusters
+from ktui.tui.clusters.summary import ClusterHealth, ClusterSummary
+from ktui.tui.clusters.watched import NOT_RESPONDING, _evaluate_health
+from ktui.tui.profiles.connection import profile_connection_config
 from tests.adapters.client.connections.authenticating_cluster import Cluster
 from tests.adapters.client.connections.stub import running
 from tests.support.clients.independent import wait_until
@@ -142,7 +142,7 @@ def test_overriding_the_address_of_a_profile_adds_a_separate_row_to_the_cluster_
 def test_health_history_keeps_recording_an_outage_while_the_cluster_is_unreachable(
     make_known_clusters: KnownClustersFactory, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("ktui._tui.clusters.watched.SAVE_INTERVAL_S", 0.01)
+    monkeypatch.setattr("ktui.tui.clusters.watched.SAVE_INTERVAL_S", 0.01)
     known = make_known_clusters(profile("a", closed_port()))
     first = wait_for_summary(known, "a", lambda glance: bool(glance.day.stretches)).day.stretches[0]
     wait_for_summary(known, "a", lambda glance: glance.day.stretches[0].until > first.until + 0.3)

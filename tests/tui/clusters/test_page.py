@@ -6,7 +6,7 @@ from dataclasses import replace
 
 import pytest
 
-from ktui._adapters.problems.model import (
+from ktui.adapters.problems.model import (
     Problem,
     ProblemImpact,
     ProblemKind,
@@ -14,12 +14,12 @@ from ktui._adapters.problems.model import (
     Severity,
     SuggestedAction,
 )
-from ktui._adapters.problems.tracker import ProblemsSnapshot
-from ktui._adapters.watch.day import HealthHistory, HealthPeriod, HealthState
-from ktui._tui.clusters.day_bar import day_bar, hour_labels
-from ktui._tui.clusters.page import ClusterListData, ScrollPosition, render_page
-from ktui._tui.clusters.status_text import status_detail, status_line
-from ktui._tui.clusters.summary import (
+from ktui.adapters.problems.tracker import ProblemsSnapshot
+from ktui.adapters.watch.day import HealthHistory, HealthPeriod, HealthState
+from ktui.tui.clusters.day_bar import day_bar, hour_labels
+from ktui.tui.clusters.page import ClusterListData, ScrollPosition, render_page
+from ktui.tui.clusters.status_text import status_detail, status_line
+from ktui.tui.clusters.summary import (
     HISTORY_STATES,
     NEEDS_LOGIN,
     ClusterHealth,
@@ -28,9 +28,9 @@ from ktui._tui.clusters.summary import (
     merge_watcher_history,
     worst_first,
 )
-from ktui._tui.text.times import TimeFormatter
-from ktui._widgets.text.cells import plain
-from ktui._widgets.text.fitting import cell_width
+from ktui.tui.text.times import TimeFormatter
+from ktui.widgets.text.cells import plain
+from ktui.widgets.text.fitting import cell_width
 
 HOUR = 3600.0
 NOW = 20_000 * 24 * HOUR + 12.5 * HOUR

@@ -7,10 +7,10 @@ from pathlib import Path
 
 from textual.pilot import Pilot
 
-from ktui._tui.cli.choose_cluster import picker_entries
-from ktui._tui.connect.app import ConnectApp
-from ktui._tui.connect.choices import Choice
-from ktui._tui.profiles.config import read_config
+from ktui.tui.cli.choose_cluster import picker_entries
+from ktui.tui.connect.app import ConnectApp
+from ktui.tui.connect.choices import Choice
+from ktui.tui.profiles.config import read_config
 from tests.support.patience import PATIENCE_S
 
 

@@ -10,11 +10,11 @@ import pytest
 from textual.app import App
 from textual.events import Paste
 
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.live.detected_security import DetectedSecurity
-from ktui._tui.connect import form
-from ktui._tui.connect.app import ConnectApp
-from ktui._tui.connect.choices import ChoiceLine, KeepCluster, RunCommand, UseProfile
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.live.detected_security import DetectedSecurity
+from ktui.tui.connect import form
+from ktui.tui.connect.app import ConnectApp
+from ktui.tui.connect.choices import ChoiceLine, KeepCluster, RunCommand, UseProfile
 from tests.support.keytool_stores import STORES
 from tests.support.network.non_kafka_servers import (
     LocalServer,

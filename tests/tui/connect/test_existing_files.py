@@ -7,9 +7,9 @@ from pathlib import Path
 import pytest
 from textual.events import Paste
 
-from ktui._adapters.common.errors import ConfigError
-from ktui._tui.connect.choices import UseServerConfig
-from ktui._tui.connect.pasted import ConsentRequiredError, parse_connection_text
+from ktui.adapters.common.errors import ConfigError
+from ktui.tui.connect.choices import UseServerConfig
+from ktui.tui.connect.pasted import ConsentRequiredError, parse_connection_text
 from tests.support.network.non_kafka_servers import closed_port
 from tests.support.sample_files import PASSWORD, write_samples
 from tests.tui.connect.connect_helpers import make_connect_app, wait_for
@@ -104,7 +104,7 @@ async def test_start_screen_stays_open_with_an_error_if_the_chosen_server_config
 ) -> None:
     (tmp_path / "quorum").write_text("process.roles=controller")
     monkeypatch.setattr(
-        "ktui._tui.cli.choose_cluster.find_server_configs", lambda: ["server.properties", "quorum"]
+        "ktui.tui.cli.choose_cluster.find_server_configs", lambda: ["server.properties", "quorum"]
     )
     app = make_connect_app(tmp_path)
     async with app.run_test(size=(160, 45), notifications=True) as pilot:

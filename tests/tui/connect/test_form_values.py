@@ -7,11 +7,11 @@ from typing import Final
 
 import pytest
 
-from ktui._adapters.authentication.security import PasswordLogin, SecurityProtocol
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.live.detected_security import DetectedSecurity
-from ktui._tui.connect.form_values import (
+from ktui.adapters.authentication.security import PasswordLogin, SecurityProtocol
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.live.detected_security import DetectedSecurity
+from ktui.tui.connect.form_values import (
     PASSWORD_MECHANISMS,
     build_entered_cluster,
     credential_fields,
@@ -19,9 +19,9 @@ from ktui._tui.connect.form_values import (
     prefilled_fields,
     validate_connection_form,
 )
-from ktui._tui.connect.pasted import parse_connection_text
-from ktui._tui.profiles.config import read_config
-from ktui._tui.profiles.writing import add_profile
+from ktui.tui.connect.pasted import parse_connection_text
+from ktui.tui.profiles.config import read_config
+from ktui.tui.profiles.writing import add_profile
 from tests.support.keytool_stores import VARIANTS
 
 CERTIFICATES: Final = Path(__file__).parents[2] / "support" / "certificates"
@@ -138,7 +138,7 @@ def test_connect_form_does_not_read_a_file_while_its_name_is_being_typed(
 ) -> None:
     file = tmp_path / "client.properties"
     file.write_text("bootstrap.servers=b1:9092")
-    monkeypatch.setattr("ktui._tui.connect.pasted.read_text", lambda *_, **__: pytest.fail("was read"))
+    monkeypatch.setattr("ktui.tui.connect.pasted.read_text", lambda *_, **__: pytest.fail("was read"))
     assert validate_connection_form({"address": str(file)}, frozenset()) == {}
 
 

@@ -6,9 +6,9 @@ from pathlib import Path
 
 import pytest
 
-from ktui._adapters.common.addresses import parse_addresses
-from ktui._adapters.common.errors import ConfigError
-from ktui._tui.connect.pasted import parse_connection_text
+from ktui.adapters.common.addresses import parse_addresses
+from ktui.adapters.common.errors import ConfigError
+from ktui.tui.connect.pasted import parse_connection_text
 
 ONE = "b1:9092"
 TWO = "b1:9092,b2:9092"

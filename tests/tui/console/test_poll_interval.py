@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from typing import cast
 
-from ktui._adapters.live.connect import LiveCluster, make_cluster
-from ktui._tui.console.settings import ConsoleSettings
-from ktui._tui.console.state import ConsoleState
+from ktui.adapters.live.connect import LiveCluster, make_cluster
+from ktui.tui.console.settings import ConsoleSettings
+from ktui.tui.console.state import ConsoleState
 from tests.support.live import target
 from tests.support.network.non_kafka_servers import closed_port
 from tests.tui.scripted_feed import ScriptedFeed

@@ -8,17 +8,17 @@ from pathlib import Path
 
 import pytest
 
-from ktui._adapters.changes.audit import default_state_directory
-from ktui._adapters.cluster.events import SourceName, Stamp
-from ktui._adapters.timeline.entries import TimelineEntry
-from ktui._adapters.timeline.event_group import EventGroup
-from ktui._adapters.timeline.kinds import EventKind
-from ktui._adapters.timeline.milestones import with_milestones
-from ktui._tui.console.saved import store
-from ktui._tui.console.saved.fingerprint import Fingerprint
-from ktui._tui.console.saved.history import MAX_AGE_S, Gap, join_runs, with_history
-from ktui._tui.console.saved.run_file import MAX_GROUPS, Run, decode_run, encode_run
-from ktui._tui.console.saved.store import RunStore
+from ktui.adapters.changes.audit import default_state_directory
+from ktui.adapters.cluster.events import SourceName, Stamp
+from ktui.adapters.timeline.entries import TimelineEntry
+from ktui.adapters.timeline.event_group import EventGroup
+from ktui.adapters.timeline.kinds import EventKind
+from ktui.adapters.timeline.milestones import with_milestones
+from ktui.tui.console.saved import store
+from ktui.tui.console.saved.fingerprint import Fingerprint
+from ktui.tui.console.saved.history import MAX_AGE_S, Gap, join_runs, with_history
+from ktui.tui.console.saved.run_file import MAX_GROUPS, Run, decode_run, encode_run
+from ktui.tui.console.saved.store import RunStore
 from tests.adapters.timeline.scripted_cluster import ScriptedCluster, topic, without
 from tests.support import broker_faults
 from tests.tui import builders

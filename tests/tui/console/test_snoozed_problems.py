@@ -8,11 +8,11 @@ from pathlib import Path
 
 import pytest
 
-from ktui._adapters.problems.model import Problem, ProblemKind, ProblemSubject, Severity
-from ktui._adapters.problems.tracker import ProblemsSnapshot
-from ktui._tui.console.settings import ConsoleSettings
-from ktui._tui.console.snoozed_problems import SnoozedProblems, default_snooze_path
-from ktui._tui.console.state import ConsoleState
+from ktui.adapters.problems.model import Problem, ProblemKind, ProblemSubject, Severity
+from ktui.adapters.problems.tracker import ProblemsSnapshot
+from ktui.tui.console.settings import ConsoleSettings
+from ktui.tui.console.snoozed_problems import SnoozedProblems, default_snooze_path
+from ktui.tui.console.state import ConsoleState
 from tests.tui.harness import Clocks, ScriptedFeed
 
 LATE = Problem(ProblemKind.GROUP_BEHIND, ProblemSubject(group="billing"), Severity.AMBER, 50.0)

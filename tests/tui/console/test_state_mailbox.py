@@ -4,9 +4,9 @@ from dataclasses import replace
 
 import pytest
 
-from ktui._adapters.cluster.model import ClusterSnapshot
-from ktui._adapters.live.state_publisher import ClusterState
-from ktui._tui.console.state_mailbox import MAX_GAP_S, MIN_GAP_S, StateMailbox, UpdateThrottle
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.live.state_publisher import ClusterState
+from ktui.tui.console.state_mailbox import MAX_GAP_S, MIN_GAP_S, StateMailbox, UpdateThrottle
 
 
 def test_burst_of_cluster_updates_wakes_the_ui_once_and_delivers_only_the_newest() -> None:

@@ -9,17 +9,17 @@ from typing import Final
 
 import pytest
 
-from ktui._adapters.live.state_publisher import ClusterState
-from ktui._adapters.rates.activity import ActivityChange
-from ktui._adapters.rates.past.backfill import backfill_query
-from ktui._adapters.rates.past.history import TrafficHistory
-from ktui._adapters.rates.past.topic_backfill import topics_query
-from ktui._adapters.rates.snapshot import RatesSnapshot
-from ktui._tui.cells.rate_sparklines import rate_cells
-from ktui._tui.console.past_traffic import PastTrafficSource
-from ktui._tui.console.traffic_changes import DisplayedChanges
-from ktui._tui.text.past_traffic import backfilled_history
-from ktui._tui.text.traffic_changes import change_mark
+from ktui.adapters.live.state_publisher import ClusterState
+from ktui.adapters.rates.activity import ActivityChange
+from ktui.adapters.rates.past.backfill import backfill_query
+from ktui.adapters.rates.past.history import TrafficHistory
+from ktui.adapters.rates.past.topic_backfill import topics_query
+from ktui.adapters.rates.snapshot import RatesSnapshot
+from ktui.tui.cells.rate_sparklines import rate_cells
+from ktui.tui.console.past_traffic import PastTrafficSource
+from ktui.tui.console.traffic_changes import DisplayedChanges
+from ktui.tui.text.past_traffic import backfilled_history
+from ktui.tui.text.traffic_changes import change_mark
 from tests.adapters.rates.arrivals import arrivals, watch
 from tests.adapters.rates.past.logs import FakeLogs
 from tests.support.virtual_time import run_virtual

@@ -8,14 +8,14 @@ from typing import Any
 import click
 import pytest
 
-from ktui._adapters.changes.operation import Operation
-from ktui._adapters.changes.operations.delete_records import DeleteRecords
-from ktui._adapters.changes.registry import OPERATIONS_BY_NAME
-from ktui._adapters.cluster.model import ClusterSnapshot
-from ktui._adapters.common.secret import Secret
-from ktui._adapters.parsing.fields import FieldTimeContext, OneOf
-from ktui._tui.cli.changes.change_command import ChangeCommand, parse_field_values
-from ktui._tui.dialogs.change_form import ChangeForm, form_fields, parse_form
+from ktui.adapters.changes.operation import Operation
+from ktui.adapters.changes.operations.delete_records import DeleteRecords
+from ktui.adapters.changes.registry import OPERATIONS_BY_NAME
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.common.secret import Secret
+from ktui.adapters.parsing.fields import FieldTimeContext, OneOf
+from ktui.tui.cli.changes.change_command import ChangeCommand, parse_field_values
+from ktui.tui.dialogs.change_form import ChangeForm, form_fields, parse_form
 
 NOW = FieldTimeContext(lambda: 1_798_027_200_000)
 RECORDS = OPERATIONS_BY_NAME["delete-records"]

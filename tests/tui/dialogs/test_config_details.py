@@ -5,16 +5,16 @@ from __future__ import annotations
 from dataclasses import replace
 from pathlib import Path
 
-from ktui._adapters.client.requests.config_values import (
+from ktui.adapters.client.requests.config_values import (
     ConfigSource,
     ConfigSynonym,
     ConfigValue,
     effective_variant,
 )
-from ktui._tui.dialogs.config_details import config_detail_lines
-from ktui._tui.text.setting_rows import value_text
-from ktui._tui.views.brokers.settings_rows import rows
-from ktui._widgets.text.cells import plain
+from ktui.tui.dialogs.config_details import config_detail_lines
+from ktui.tui.text.setting_rows import value_text
+from ktui.tui.views.brokers.settings_rows import rows
+from ktui.widgets.text.cells import plain
 from tests.tui.harness import console
 from tests.tui.views.administration import SNAPSHOT, Stage
 

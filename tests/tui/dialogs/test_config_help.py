@@ -1,7 +1,7 @@
 from __future__ import annotations
 
-from ktui._adapters.client.requests.config_values import ConfigSource, ConfigType, ConfigValue
-from ktui._tui.dialogs.config_help import config_help_text, truncate_to_sentences
+from ktui.adapters.client.requests.config_values import ConfigSource, ConfigType, ConfigValue
+from ktui.tui.dialogs.config_help import config_help_text, truncate_to_sentences
 
 KNOWN = {
     value.name: value

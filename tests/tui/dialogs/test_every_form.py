@@ -10,34 +10,34 @@ from typing import Any, Final
 
 import pytest
 
-from ktui import _tui as tui
-from ktui._adapters.changes.admin import TopicDefaults
-from ktui._adapters.changes.change import Change
-from ktui._adapters.changes.operation import Operation
-from ktui._adapters.changes.operations.clear_throttle import ClearThrottle
-from ktui._adapters.changes.registry import OPERATIONS_BY_NAME
-from ktui._adapters.changes.topics.configs import ConfigOwner
-from ktui._adapters.common.secret import Secret
-from ktui._adapters.connectors.configuration import ConnectorConfig
-from ktui._adapters.parsing.fields import Field, FieldTimeContext
-from ktui._adapters.records.record import Record, TimestampType
-from ktui._adapters.records.resend.loader import create_resend_draft
-from ktui._tui.actions.commands import BY_NAME
-from ktui._tui.connect.form import ConnectForm
-from ktui._tui.console.state import ConsoleState
-from ktui._tui.dialogs.change_dialog import ChangeDialog
-from ktui._tui.dialogs.change_form import ChangeForm, form_fields
-from ktui._tui.dialogs.form_flow import run_form_flow
-from ktui._tui.dialogs.records.produce_form import ProduceForm
-from ktui._tui.views.connectors.forms import CreateConnectorForm, EditConnectorForm
-from ktui._tui.views.resend.form import ResendForm
-from ktui._tui.views.tail.read_options import create_decoder
-from ktui._tui.views.tail.trace_form import TraceForm
-from ktui._tui.views.topics.create_topic import CreateTopicForm
-from ktui._tui.views.topics.edit_config import EditConfigForm
-from ktui._widgets.forms.form import FormScreen
-from ktui._widgets.forms.form_fields import FieldRow
-from ktui._widgets.forms.line_input import LineInput
+from ktui import tui
+from ktui.adapters.changes.admin import TopicDefaults
+from ktui.adapters.changes.change import Change
+from ktui.adapters.changes.operation import Operation
+from ktui.adapters.changes.operations.clear_throttle import ClearThrottle
+from ktui.adapters.changes.registry import OPERATIONS_BY_NAME
+from ktui.adapters.changes.topics.configs import ConfigOwner
+from ktui.adapters.common.secret import Secret
+from ktui.adapters.connectors.configuration import ConnectorConfig
+from ktui.adapters.parsing.fields import Field, FieldTimeContext
+from ktui.adapters.records.record import Record, TimestampType
+from ktui.adapters.records.resend.loader import create_resend_draft
+from ktui.tui.actions.commands import BY_NAME
+from ktui.tui.connect.form import ConnectForm
+from ktui.tui.console.state import ConsoleState
+from ktui.tui.dialogs.change_dialog import ChangeDialog
+from ktui.tui.dialogs.change_form import ChangeForm, form_fields
+from ktui.tui.dialogs.form_flow import run_form_flow
+from ktui.tui.dialogs.records.produce_form import ProduceForm
+from ktui.tui.views.connectors.forms import CreateConnectorForm, EditConnectorForm
+from ktui.tui.views.resend.form import ResendForm
+from ktui.tui.views.tail.read_options import create_decoder
+from ktui.tui.views.tail.trace_form import TraceForm
+from ktui.tui.views.topics.create_topic import CreateTopicForm
+from ktui.tui.views.topics.edit_config import EditConfigForm
+from ktui.widgets.forms.form import FormScreen
+from ktui.widgets.forms.form_fields import FieldRow
+from ktui.widgets.forms.line_input import LineInput
 from tests.tui.builders import small, without_broker_2
 from tests.tui.harness import Console, console
 

@@ -2,8 +2,8 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._adapters.changes.restores.request import RESTORE_FIELDS
-from ktui._tui.dialogs.field_names import with_field_names
+from ktui.adapters.changes.restores.request import RESTORE_FIELDS
+from ktui.tui.dialogs.field_names import with_field_names
 
 
 @pytest.mark.parametrize(

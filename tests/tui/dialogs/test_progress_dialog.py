@@ -6,8 +6,8 @@ import asyncio
 
 import pytest
 
-from ktui._adapters.common.errors import AdapterError
-from ktui._tui.dialogs.progress_dialog import run_with_progress
+from ktui.adapters.common.errors import AdapterError
+from ktui.tui.dialogs.progress_dialog import run_with_progress
 from tests.tui.builders import small
 from tests.tui.harness import console
 

@@ -8,15 +8,15 @@ from typing import Any
 import pytest
 from textual import events
 
-from ktui._adapters.changes.operations.reassign import ReassignOperation
-from ktui._adapters.changes.reassignments.request import DRAIN_BROKER_LABEL
-from ktui._adapters.changes.topics.configs import ConfigOwner
-from ktui._adapters.cluster.model import ClusterSnapshot
-from ktui._adapters.parsing.fields import FieldTimeContext
-from ktui._tui.cli.changes.change_command import parse_field_values
-from ktui._tui.dialogs.change_form import ChangeForm, parse_form
-from ktui._tui.views.topics import changes
-from ktui._tui.views.topics.edit_config import RESET, SET, SEVERAL, EditConfigForm
+from ktui.adapters.changes.operations.reassign import ReassignOperation
+from ktui.adapters.changes.reassignments.request import DRAIN_BROKER_LABEL
+from ktui.adapters.changes.topics.configs import ConfigOwner
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.parsing.fields import FieldTimeContext
+from ktui.tui.cli.changes.change_command import parse_field_values
+from ktui.tui.dialogs.change_form import ChangeForm, parse_form
+from ktui.tui.views.topics import changes
+from ktui.tui.views.topics.edit_config import RESET, SET, SEVERAL, EditConfigForm
 from tests.tui.views.administration import Stage, on_topics, opened
 
 MOVE = ReassignOperation()

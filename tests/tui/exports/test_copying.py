@@ -16,16 +16,16 @@ from uuid import UUID
 import fastavro
 import pytest
 
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.common.masking import MaskRule, Masks
-from ktui._adapters.common.schema_file import SchemaFile
-from ktui._adapters.records.decoding.decoder import Decoder
-from ktui._adapters.records.decoding.registry_client import RegistryClient
-from ktui._adapters.records.decoding.schemas import SchemaRegistry
-from ktui._adapters.records.encoding.topic_encoders import fetch_latest_encoders, load_file_encoders
-from ktui._adapters.records.record import Headers
-from ktui._adapters.records.writing.lines import JsonLineParser
-from ktui._tui.exports.record_json import record_line
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.common.masking import MaskRule, Masks
+from ktui.adapters.common.schema_file import SchemaFile
+from ktui.adapters.records.decoding.decoder import Decoder
+from ktui.adapters.records.decoding.registry_client import RegistryClient
+from ktui.adapters.records.decoding.schemas import SchemaRegistry
+from ktui.adapters.records.encoding.topic_encoders import fetch_latest_encoders, load_file_encoders
+from ktui.adapters.records.record import Headers
+from ktui.adapters.records.writing.lines import JsonLineParser
+from ktui.tui.exports.record_json import record_line
 from tests.adapters.records.decoding.stub_registry import CONFLUENT_8, StubRegistry
 from tests.support.random_schemas import GeneratedSchema, schemas, text, without_logical
 from tests.support.records import record

@@ -7,8 +7,8 @@ import io
 
 import pytest
 
-from ktui._tui.exports.csv_table import csv_line, csv_lines
-from ktui._tui.exports.record_fields import fields_csv
+from ktui.tui.exports.csv_table import csv_line, csv_lines
+from ktui.tui.exports.record_fields import fields_csv
 
 
 @pytest.mark.parametrize("text", ["=1+1", "+1+1", "-5-A1", "-", "-e5", "-inf", "@SUM(A1)"])

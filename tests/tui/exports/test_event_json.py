@@ -2,7 +2,7 @@ from __future__ import annotations
 
 import json
 
-from ktui._tui.exports.event_json import entry_line
+from ktui.tui.exports.event_json import entry_line
 from tests.adapters.cluster.clusters import partition
 from tests.adapters.timeline.scripted_cluster import LOG, POLL, ScriptedCluster, topic
 

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 import json
 
-from ktui._adapters.common.decoded_text import RecordPart
-from ktui._adapters.common.masking import MaskRule, Masks
-from ktui._adapters.records.decoding.decoder import Decoder
-from ktui._adapters.records.record import TimestampType
-from ktui._compat.retired.exports import record_document
-from ktui._tui.exports.record_json import record_line
+from ktui.adapters.common.decoded_text import RecordPart
+from ktui.adapters.common.masking import MaskRule, Masks
+from ktui.adapters.records.decoding.decoder import Decoder
+from ktui.adapters.records.record import TimestampType
+from ktui.tui.exports.record_json import record_line
+from tests.support.leftovers.exports import record_document
 from tests.support.records import record
 
 

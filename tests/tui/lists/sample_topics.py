@@ -4,16 +4,16 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from ktui._adapters.records.filters.parser import parse_filter
-from ktui._adapters.records.tail_snapshot import (
+from ktui.adapters.records.filters.parser import parse_filter
+from ktui.adapters.records.tail_snapshot import (
     PartitionPosition,
     TailCounts,
     TailProgress,
     TailSnapshot,
     TailState,
 )
-from ktui._adapters.records.tail_spec import TailSpec
-from ktui._adapters.records.tail_start import EARLIEST
+from ktui.adapters.records.tail_spec import TailSpec
+from ktui.adapters.records.tail_start import EARLIEST
 
 SPEC = TailSpec("*", EARLIEST, filter=parse_filter("key=c42", 0))
 

@@ -6,9 +6,9 @@ import sys
 
 import pytest
 
-from ktui._tui.lists import name_filter
-from ktui._tui.lists.name_filter import NameFilter
-from ktui._widgets.text.cells import plain
+from ktui.tui.lists import name_filter
+from ktui.tui.lists.name_filter import NameFilter
+from ktui.widgets.text.cells import plain
 
 
 @pytest.mark.parametrize(
@@ -96,7 +96,7 @@ def test_typing_the_regex_filter_prefix_imports_the_regex_module_in_the_backgrou
     """The import is slow, so it would delay a key press."""
     code = (
         "import sys, threading\n"
-        "from ktui._tui.lists.name_filter import NameFilter\n"
+        "from ktui.tui.lists.name_filter import NameFilter\n"
         "NameFilter('a').matches('b')\n"
         "assert 'regex' not in sys.modules and threading.active_count() == 1\n"
         "NameFilter('~').matches('b')\n"

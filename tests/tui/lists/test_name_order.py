@@ -2,10 +2,10 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._adapters.cluster.topics import TopicMap
-from ktui._tui.lists.name_order import count_names_before
-from ktui._tui.lists.selection import AllPartitions
-from ktui._tui.views.topics.rows import TopicsByName
+from ktui.adapters.cluster.topics import TopicMap
+from ktui.tui.lists.name_order import count_names_before
+from ktui.tui.lists.selection import AllPartitions
+from ktui.tui.views.topics.rows import TopicsByName
 from tests.tui.builders import partition, topic
 
 

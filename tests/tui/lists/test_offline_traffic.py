@@ -1,8 +1,8 @@
 from __future__ import annotations
 
-from ktui._adapters.cluster.topics import TopicMap
-from ktui._adapters.rates.keys import CLUSTER
-from ktui._tui.lists.offline_traffic import find_interrupted_topics
+from ktui.adapters.cluster.topics import TopicMap
+from ktui.adapters.rates.keys import CLUSTER
+from ktui.tui.lists.offline_traffic import find_interrupted_topics
 from tests.tui.builders import NOW, kraft, partition, topic
 from tests.tui.harness import console
 from tests.tui.rate_builders import rates

@@ -4,20 +4,20 @@ from dataclasses import replace
 
 import pytest
 
-from ktui._adapters.records.tail_snapshot import (
+from ktui.adapters.records.tail_snapshot import (
     TailProgress,
     TailState,
 )
-from ktui._adapters.records.tail_spec import TailSpec
-from ktui._adapters.records.tail_start import parse_start
-from ktui._tui.cli.records.tail_runner import SearchProgress
-from ktui._tui.lists.search_messages import (
+from ktui.adapters.records.tail_spec import TailSpec
+from ktui.adapters.records.tail_start import parse_start
+from ktui.tui.cli.records.tail_runner import SearchProgress
+from ktui.tui.lists.search_messages import (
     describe_search_estimate,
     describe_search_progress,
     describe_topic_matches,
     format_time_delta,
 )
-from ktui._tui.views.tail.search_lines import search_status_lines
+from ktui.tui.views.tail.search_lines import search_status_lines
 from tests.tui.lists.sample_topics import LONG, SPEC, search, topic
 from tests.tui.scripted_tail import AT_MS
 

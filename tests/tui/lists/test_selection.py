@@ -4,15 +4,15 @@ from collections.abc import Callable, Iterable
 
 import pytest
 
-from ktui._adapters.cluster.topics import Topic, TopicChunk, TopicMap
-from ktui._adapters.common.steps import Steps
-from ktui._tui.lists.partition_filters import (
+from ktui.adapters.cluster.topics import Topic, TopicChunk, TopicMap
+from ktui.adapters.common.steps import Steps
+from ktui.tui.lists.partition_filters import (
     BrokerPartitionFilter,
     broker_partition_selector,
     unhealthy_partition_selector,
 )
-from ktui._tui.lists.selection import AllPartitions, PartitionSelector, TopicSelector
-from ktui._tui.lists.slices import SlicedRun, run_steps_sync
+from ktui.tui.lists.selection import AllPartitions, PartitionSelector, TopicSelector
+from ktui.tui.lists.slices import SlicedRun, run_steps_sync
 from tests.tui.builders import large, partition, small, topic, without_broker_2
 
 

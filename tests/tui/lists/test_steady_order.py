@@ -7,7 +7,7 @@ from random import Random
 
 import pytest
 
-from ktui._tui.lists.steady_order import SteadyOrder
+from ktui.tui.lists.steady_order import SteadyOrder
 
 
 def test_first_order_is_exact() -> None:

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from ktui._adapters.problems.model import Problem, ProblemImpact, ProblemKind, ProblemSubject, Severity
-from ktui._tui.problems.descriptions import problem_title
+from ktui.adapters.problems.model import Problem, ProblemImpact, ProblemKind, ProblemSubject, Severity
+from ktui.tui.problems.descriptions import problem_title
 
 
 def test_single_replica_notice_uses_the_singular_for_one_topic_and_the_plural_for_two() -> None:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._adapters.problems.model import (
+from ktui.adapters.problems.model import (
     Problem,
     ProblemImpact,
     ProblemKind,
@@ -12,8 +12,8 @@ from ktui._adapters.problems.model import (
     Severity,
     SuggestedAction,
 )
-from ktui._tui.problems.descriptions import shell_step
-from ktui._tui.problems.document import problem_document
+from ktui.tui.problems.descriptions import shell_step
+from ktui.tui.problems.document import problem_document
 from tests.tui.builders import NOW
 
 

@@ -6,17 +6,17 @@ from dataclasses import replace
 
 import pytest
 
-from ktui._adapters.cluster.model import (
+from ktui.adapters.cluster.model import (
     NO_BROKER,
     NO_ZOOKEEPER,
     ClusterSnapshot,
     ControllerProbe,
     ReadFailure,
 )
-from ktui._adapters.common.errors import FailureKind
-from ktui._tui.problems.outage import summarize_outage
-from ktui._tui.text.times import TimeFormatter
-from ktui._widgets.text.cells import plain
+from ktui.adapters.common.errors import FailureKind
+from ktui.tui.problems.outage import summarize_outage
+from ktui.tui.text.times import TimeFormatter
+from ktui.widgets.text.cells import plain
 from tests.tui.builders import NOW, kraft, small, zookeeper
 from tests.tui.states import no_quorum, zookeeper_lost
 

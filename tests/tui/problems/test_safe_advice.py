@@ -9,8 +9,8 @@ from random import Random
 
 import pytest
 
-from ktui._adapters.cluster.elections import LeaderCandidates
-from ktui._adapters.cluster.model import (
+from ktui.adapters.cluster.elections import LeaderCandidates
+from ktui.adapters.cluster.model import (
     THROTTLE,
     BrokerState,
     ClusterSnapshot,
@@ -18,14 +18,14 @@ from ktui._adapters.cluster.model import (
     LogDirUsage,
     ReadFailure,
 )
-from ktui._adapters.cluster.partitions import partition_at
-from ktui._adapters.cluster.topics import TopicSettings
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.live.feasible_steps import with_feasible_step
-from ktui._adapters.live.problem_detector import ProblemDetector
-from ktui._adapters.placement.model import BrokerLayout, ClusterLayout, PartitionLayout
-from ktui._adapters.placement.replicas import plan_replication_factor
-from ktui._adapters.problems.model import (
+from ktui.adapters.cluster.partitions import partition_at
+from ktui.adapters.cluster.topics import TopicSettings
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.live.feasible_steps import with_feasible_step
+from ktui.adapters.live.problem_detector import ProblemDetector
+from ktui.adapters.placement.model import BrokerLayout, ClusterLayout, PartitionLayout
+from ktui.adapters.placement.replicas import plan_replication_factor
+from ktui.adapters.problems.model import (
     Problem,
     ProblemImpact,
     ProblemKind,
@@ -33,12 +33,12 @@ from ktui._adapters.problems.model import (
     Severity,
     SuggestedAction,
 )
-from ktui._adapters.problems.recovery import recovery_steps
-from ktui._tui.cli.watch.output import alert_annotations
-from ktui._tui.problems.descriptions import shell_step
-from ktui._tui.problems.lines import next_step_line
-from ktui._tui.problems.recovery import describe_recovery
-from ktui._widgets.text.cells import plain
+from ktui.adapters.problems.recovery import recovery_steps
+from ktui.tui.cli.watch.output import alert_annotations
+from ktui.tui.problems.descriptions import shell_step
+from ktui.tui.problems.lines import next_step_line
+from ktui.tui.problems.recovery import describe_recovery
+from ktui.widgets.text.cells import plain
 from tests.support.broker_faults import with_isr
 from tests.tui.builders import NOW, broker, kraft, partition, topic
 

@@ -7,14 +7,14 @@ from unittest.mock import Mock
 
 import pytest
 
-from ktui._adapters.cluster.events import (
+from ktui.adapters.cluster.events import (
     ControllerChanged,
     ControllersAsked,
     SettingsChanged,
     SourceName,
     SourceState,
 )
-from ktui._adapters.cluster.model import (
+from ktui.adapters.cluster.model import (
     NO_BROKER,
     NO_ZOOKEEPER,
     ZOOKEEPER_ROUTE,
@@ -26,27 +26,27 @@ from ktui._adapters.cluster.model import (
     Mode,
     ReadFailure,
 )
-from ktui._adapters.cluster.partitions import partition_at
-from ktui._adapters.cluster.topics import TopicSettings
-from ktui._adapters.common.errors import FailureKind
-from ktui._adapters.live.problem_detector import ProblemDetector
-from ktui._adapters.problems.model import ProblemKind, SuggestedAction
-from ktui._adapters.problems.tracker import ProblemsSnapshot
-from ktui._tui.cells.partition_cells import BrokerStates, describe_cause, replicas_cell
-from ktui._tui.cli.cluster.status_all import _broker_counts
-from ktui._tui.cli.cluster.status_check import health_exit_code
-from ktui._tui.cli.cluster.status_text import status_lines
-from ktui._tui.problems.descriptions import shell_step
-from ktui._tui.problems.lines import next_step_line
-from ktui._tui.problems.outage import summarize_outage
-from ktui._tui.text.header import HeaderContext, header_segments
-from ktui._tui.text.times import TimeFormatter
-from ktui._tui.views.brokers import rows as broker_rows
-from ktui._tui.views.partitions.rows import PartitionRowContext, partition_row
-from ktui._tui.views.problems.details import offers_unclean_election
-from ktui._tui.views.quorum import rows as quorum_rows
-from ktui._tui.views.topics.rows import TopicRowContext, topic_row
-from ktui._widgets.text.cells import Cell, as_line
+from ktui.adapters.cluster.partitions import partition_at
+from ktui.adapters.cluster.topics import TopicSettings
+from ktui.adapters.common.errors import FailureKind
+from ktui.adapters.live.problem_detector import ProblemDetector
+from ktui.adapters.problems.model import ProblemKind, SuggestedAction
+from ktui.adapters.problems.tracker import ProblemsSnapshot
+from ktui.tui.cells.partition_cells import BrokerStates, describe_cause, replicas_cell
+from ktui.tui.cli.cluster.status_all import _broker_counts
+from ktui.tui.cli.cluster.status_check import health_exit_code
+from ktui.tui.cli.cluster.status_text import status_lines
+from ktui.tui.problems.descriptions import shell_step
+from ktui.tui.problems.lines import next_step_line
+from ktui.tui.problems.outage import summarize_outage
+from ktui.tui.text.header import HeaderContext, header_segments
+from ktui.tui.text.times import TimeFormatter
+from ktui.tui.views.brokers import rows as broker_rows
+from ktui.tui.views.partitions.rows import PartitionRowContext, partition_row
+from ktui.tui.views.problems.details import offers_unclean_election
+from ktui.tui.views.quorum import rows as quorum_rows
+from ktui.tui.views.topics.rows import TopicRowContext, topic_row
+from ktui.widgets.text.cells import Cell, as_line
 from tests.adapters.timeline.scripted_cluster import START, ScriptedCluster, topic, up
 from tests.tui import builders
 from tests.tui.builders import partition

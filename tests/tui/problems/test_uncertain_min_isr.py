@@ -4,23 +4,23 @@ from dataclasses import replace
 
 import pytest
 
-from ktui._adapters.cluster.model import (
+from ktui.adapters.cluster.model import (
     TOPIC_CONFIGS,
     BrokerState,
     ClusterSnapshot,
     ReadFailure,
 )
-from ktui._adapters.cluster.partitions import partition_at
-from ktui._adapters.cluster.topics import TopicMap
-from ktui._adapters.common.errors import FailureKind
-from ktui._adapters.live.problem_detector import ProblemDetector
-from ktui._adapters.problems.model import Severity
-from ktui._tui.cells.loss_lines import loss_lines
-from ktui._tui.cells.partition_cells import BrokerStates, describe_impact
-from ktui._tui.lists.impact import ImpactScanner
-from ktui._tui.problems.descriptions import describe_effect
-from ktui._tui.problems.lines import short_effect
-from ktui._tui.problems.verdict import health_verdict
+from ktui.adapters.cluster.partitions import partition_at
+from ktui.adapters.cluster.topics import TopicMap
+from ktui.adapters.common.errors import FailureKind
+from ktui.adapters.live.problem_detector import ProblemDetector
+from ktui.adapters.problems.model import Severity
+from ktui.tui.cells.loss_lines import loss_lines
+from ktui.tui.cells.partition_cells import BrokerStates, describe_impact
+from ktui.tui.lists.impact import ImpactScanner
+from ktui.tui.problems.descriptions import describe_effect
+from ktui.tui.problems.lines import short_effect
+from ktui.tui.problems.verdict import health_verdict
 from tests.adapters.cluster.clusters import broker, topic
 
 SAVED = (ReadFailure(TOPIC_CONFIGS, "cluster", "saved", 0.0, kind=FailureKind.NOT_REFRESHED),)

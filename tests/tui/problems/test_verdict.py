@@ -7,15 +7,15 @@ from dataclasses import replace
 
 import pytest
 
-from ktui._adapters.cluster.model import HIDDEN_TOPICS, NO_BROKER, BrokerState, ClusterSnapshot, ReadFailure
-from ktui._adapters.live.problem_detector import ProblemDetector
-from ktui._adapters.problems.model import Problem, ProblemImpact, ProblemKind, ProblemSubject, Severity
-from ktui._adapters.problems.tracker import ProblemTracker
-from ktui._tui.problems.all_clear import no_problems_message
-from ktui._tui.problems.verdict import health_verdict
-from ktui._tui.text.times import TimeFormatter
-from ktui._tui.text.verdict import HealthIndicator
-from ktui._widgets.text.cells import Tone
+from ktui.adapters.cluster.model import HIDDEN_TOPICS, NO_BROKER, BrokerState, ClusterSnapshot, ReadFailure
+from ktui.adapters.live.problem_detector import ProblemDetector
+from ktui.adapters.problems.model import Problem, ProblemImpact, ProblemKind, ProblemSubject, Severity
+from ktui.adapters.problems.tracker import ProblemTracker
+from ktui.tui.problems.all_clear import no_problems_message
+from ktui.tui.problems.verdict import health_verdict
+from ktui.tui.text.times import TimeFormatter
+from ktui.tui.text.verdict import HealthIndicator
+from ktui.widgets.text.cells import Tone
 from tests.tui.builders import NOW, broker, kraft, partition, small, topic
 
 OK = topic("orders", 2)

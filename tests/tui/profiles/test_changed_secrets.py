@@ -6,9 +6,9 @@ from pathlib import Path
 
 import pytest
 
-from ktui._adapters.authentication.credential_reloader import CredentialReloader
-from ktui._adapters.authentication.security import Security
-from ktui._tui.profiles.config import read_config
+from ktui.adapters.authentication.credential_reloader import CredentialReloader
+from ktui.adapters.authentication.security import Security
+from ktui.tui.profiles.config import read_config
 from tests.tui.profiles.secret_profiles import PROFILE, password_of
 
 

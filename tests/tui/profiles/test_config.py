@@ -8,19 +8,19 @@ from pathlib import Path
 
 import pytest
 
-from ktui._adapters.authentication.security import Mechanism, PasswordLogin, SecurityProtocol
-from ktui._adapters.changes.guard import ChangeGuard
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.decoded_text import RecordPart
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.common.masking import Masks
-from ktui._adapters.common.schema_file import SchemaFile
-from ktui._adapters.common.secret import Secret
-from ktui._adapters.records.decoding.decoder import Decoder
-from ktui._tui.actions.commands import BY_NAME, how_to_run
-from ktui._tui.profiles.config import COMMAND_ALIASES, Config, normalize_key_name, read_config
-from ktui._tui.profiles.connection import profile_connection_config
-from ktui._tui.profiles.profile import Profile
+from ktui.adapters.authentication.security import Mechanism, PasswordLogin, SecurityProtocol
+from ktui.adapters.changes.guard import ChangeGuard
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.decoded_text import RecordPart
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.common.masking import Masks
+from ktui.adapters.common.schema_file import SchemaFile
+from ktui.adapters.common.secret import Secret
+from ktui.adapters.records.decoding.decoder import Decoder
+from ktui.tui.actions.commands import BY_NAME, how_to_run
+from ktui.tui.profiles.config import COMMAND_ALIASES, Config, normalize_key_name, read_config
+from ktui.tui.profiles.connection import profile_connection_config
+from ktui.tui.profiles.profile import Profile
 
 
 @pytest.fixture

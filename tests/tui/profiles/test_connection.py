@@ -9,13 +9,13 @@ from pathlib import Path
 
 import pytest
 
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.errors import ConfigError, PromptRequiredError
-from ktui._adapters.tunnels.tunnel import TunnelError
-from ktui._tui.profiles.config import read_config
-from ktui._tui.profiles.connection import unattended_connection_config
-from ktui._tui.profiles.profile import Profile
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import ConfigError, PromptRequiredError
+from ktui.adapters.tunnels.tunnel import TunnelError
+from ktui.tui.profiles.config import read_config
+from ktui.tui.profiles.connection import unattended_connection_config
+from ktui.tui.profiles.profile import Profile
 from tests.support.network import sshd
 from tests.support.network.non_kafka_servers import closed_port
 from tests.support.patience import PATIENCE_S

@@ -8,11 +8,11 @@ from pathlib import Path
 
 import pytest
 
-from ktui._adapters.common.decoded_text import RecordPart
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.common.masking import Masks
-from ktui._adapters.records.decoding.decoder import Decoder
-from ktui._tui.profiles.config import read_config
+from ktui.adapters.common.decoded_text import RecordPart
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.common.masking import Masks
+from ktui.adapters.records.decoding.decoder import Decoder
+from ktui.tui.profiles.config import read_config
 
 SECRET = "4711"
 RECORD = {"items": [{"cardNumber": SECRET, "sum": 5}], "note": "open"}

@@ -6,9 +6,9 @@ from pathlib import Path
 
 import pytest
 
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.problems.limits import ProblemLimits
-from ktui._tui.profiles.config import read_config
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.problems.limits import ProblemLimits
+from ktui.tui.profiles.config import read_config
 
 
 def limits_of(directory: Path, text: str) -> ProblemLimits:

@@ -7,9 +7,9 @@ from pathlib import Path
 
 import pytest
 
-from ktui._adapters.common.errors import ConfigError
-from ktui._tui.profiles.config import read_config
-from ktui._tui.profiles.writing import add_profile
+from ktui.adapters.common.errors import ConfigError
+from ktui.tui.profiles.config import read_config
+from ktui.tui.profiles.writing import add_profile
 
 BEFORE = "# mine\ntheme = 'nord' # and this\n[profiles.a]\nzookeeper = 'z:1'"
 

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._adapters.records.filters.parser import parse_filter
-from ktui._tui.resources.records import tail_filter
+from ktui.adapters.records.filters.parser import parse_filter
+from ktui.tui.resources.records import tail_filter
 from tests.support.searches import offsets, search
 from tests.tui.scripted_tail import record
 

@@ -4,13 +4,13 @@ import random
 
 import pytest
 
-from ktui._adapters.rates.keys import CLUSTER
-from ktui._adapters.rates.snapshot import EMPTY_RATES
-from ktui._lower_bound import LowerBound
-from ktui._tui.text.application_rate import application_history, split_produce_rate
-from ktui._tui.text.header import HeaderContext, header_segments
-from ktui._tui.views.overview.broker_rates import broker_rate, broker_samples
-from ktui._widgets.text.cells import plain
+from ktui.adapters.rates.keys import CLUSTER
+from ktui.adapters.rates.snapshot import EMPTY_RATES
+from ktui.lower_bound import LowerBound
+from ktui.tui.text.application_rate import application_history, split_produce_rate
+from ktui.tui.text.header import HeaderContext, header_segments
+from ktui.tui.views.overview.broker_rates import broker_rate, broker_samples
+from ktui.widgets.text.cells import plain
 from tests.adapters.rates.samples import Cluster, topic
 from tests.tui.builders import small
 from tests.tui.rate_builders import rates

@@ -2,7 +2,7 @@ from __future__ import annotations
 
 from datetime import UTC
 
-from ktui._tui.text.chart_data import (
+from ktui.tui.text.chart_data import (
     SPANS,
     ChartQuery,
     ThroughputMeasure,
@@ -12,7 +12,7 @@ from ktui._tui.text.chart_data import (
     subject_title,
     subject_topics,
 )
-from ktui._widgets.charts.chart_rendering import render_chart
+from ktui.widgets.charts.chart_rendering import render_chart
 from tests.tui.builders import NOW, small
 from tests.tui.rate_builders import busy, rates
 

@@ -1,10 +1,10 @@
 from __future__ import annotations
 
-from ktui._adapters.cluster.events import ControllerChanged
-from ktui._adapters.cluster.model import Controller
-from ktui._tui.text.chart_data import SPANS, ChartQuery, chart_data
-from ktui._tui.text.chart_marks import timeline_markers
-from ktui._widgets.text.cells import Tone
+from ktui.adapters.cluster.events import ControllerChanged
+from ktui.adapters.cluster.model import Controller
+from ktui.tui.text.chart_data import SPANS, ChartQuery, chart_data
+from ktui.tui.text.chart_marks import timeline_markers
+from ktui.widgets.text.cells import Tone
 from tests.tui.builders import NOW, small
 from tests.tui.rate_builders import busy
 from tests.tui.states import _broker_2_dies, _broker_2_returns, _controller_moves, _history, _topic_is_created

@@ -8,12 +8,12 @@ import subprocess
 
 import pytest
 
-from ktui._adapters.changes.reassignments.batched.advice import how_to_continue
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._compat.retired.changes import with_connection_args
-from ktui._compat.retired.console_advice import with_console_keys
-from ktui._tui.text.console_commands import wrap_command
-from ktui._widgets.text.cells import line
+from ktui.adapters.changes.reassignments.batched.advice import how_to_continue
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.tui.text.console_commands import wrap_command
+from ktui.widgets.text.cells import line
+from tests.support.leftovers.changes import with_connection_args
+from tests.support.leftovers.console_advice import with_console_keys
 
 
 @pytest.mark.parametrize("target", [ConnectionConfig(), ConnectionConfig(name="eu. prod")])

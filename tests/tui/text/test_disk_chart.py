@@ -7,10 +7,10 @@ from dataclasses import replace
 
 import pytest
 
-from ktui._adapters.placement.model import BrokerUsage, Concentration, TopicShare
-from ktui._tui.text.disk_chart import concentration_lines, disk_chart
-from ktui._widgets.text.ascii_symbols import TABLE
-from ktui._widgets.text.cells import plain
+from ktui.adapters.placement.model import BrokerUsage, Concentration, TopicShare
+from ktui.tui.text.disk_chart import concentration_lines, disk_chart
+from ktui.widgets.text.ascii_symbols import TABLE
+from ktui.widgets.text.cells import plain
 
 GIB = 2**30
 

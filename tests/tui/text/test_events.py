@@ -4,11 +4,11 @@ from dataclasses import replace
 
 import pytest
 
-from ktui._adapters.cluster.events import ConfigsChanged, MovingChanged, SourceName, Stamp
-from ktui._adapters.timeline.entries import TimelineEntry
-from ktui._adapters.timeline.event_group import EventGroup
-from ktui._adapters.timeline.kinds import EventKind
-from ktui._tui.text.events import (
+from ktui.adapters.cluster.events import ConfigsChanged, MovingChanged, SourceName, Stamp
+from ktui.adapters.timeline.entries import TimelineEntry
+from ktui.adapters.timeline.event_group import EventGroup
+from ktui.adapters.timeline.kinds import EventKind
+from ktui.tui.text.events import (
     describe_consequences,
     describe_entry,
     describe_outcome,
@@ -18,7 +18,7 @@ from ktui._tui.text.events import (
     short_outcome,
     summarize_event_group,
 )
-from ktui._widgets.text.cells import Tone
+from ktui.widgets.text.cells import Tone
 from tests.adapters.cluster.clusters import partition
 from tests.adapters.timeline.scripted_cluster import LOG, POLL, ScriptedCluster, topic, without
 

@@ -4,10 +4,10 @@ from datetime import timedelta, timezone
 
 import pytest
 
-from ktui._adapters.common.formats import counted
-from ktui._tui.cli.cluster.status_json import iso_timestamp
-from ktui._tui.text import formats
-from ktui._tui.text.times import TimeFormatter
+from ktui.adapters.common.formats import counted
+from ktui.tui.cli.cluster.status_json import iso_timestamp
+from ktui.tui.text import formats
+from ktui.tui.text.times import TimeFormatter
 from tests.tui.builders import NOW
 
 

@@ -6,18 +6,18 @@ from itertools import product
 
 import pytest
 
-from ktui._adapters.client.connections.config import COLORS
-from ktui._adapters.cluster.model import NO_BROKER, BrokerState, ClusterSnapshot, ReadFailure
-from ktui._adapters.live.problem_detector import ProblemDetector
-from ktui._tui.problems.verdict import health_verdict
-from ktui._tui.text.header import BADGES, HeaderContext, age_line, header_segments, stale_age
-from ktui._tui.text.times import TimeFormatter
-from ktui._tui.views.brokers.rows import rows
-from ktui._tui.views.overview.broker_panel import broker_panel
-from ktui._tui.views.overview.facts import OverviewFacts
-from ktui._widgets.lines.segments import StatusSegment, arrange
-from ktui._widgets.text.cells import Tone, plain
-from ktui._widgets.text.cells import line as text_line
+from ktui.adapters.client.connections.config import COLORS
+from ktui.adapters.cluster.model import NO_BROKER, BrokerState, ClusterSnapshot, ReadFailure
+from ktui.adapters.live.problem_detector import ProblemDetector
+from ktui.tui.problems.verdict import health_verdict
+from ktui.tui.text.header import BADGES, HeaderContext, age_line, header_segments, stale_age
+from ktui.tui.text.times import TimeFormatter
+from ktui.tui.views.brokers.rows import rows
+from ktui.tui.views.overview.broker_panel import broker_panel
+from ktui.tui.views.overview.facts import OverviewFacts
+from ktui.widgets.lines.segments import StatusSegment, arrange
+from ktui.widgets.text.cells import Tone, plain
+from ktui.widgets.text.cells import line as text_line
 from tests.support.naming import LONG_NAMINGS, Naming, renamed
 from tests.tui.builders import NOW, broker, kraft, partition, small, topic, without_broker_2
 

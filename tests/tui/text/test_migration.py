@@ -2,11 +2,11 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from ktui._adapters.cluster.model import BrokerState, ClusterSnapshot, Migration, Mode
-from ktui._tui.cli.cluster.status_json import status_document
-from ktui._tui.cli.cluster.status_text import status_lines
-from ktui._tui.text.migration import describe_broker_modes, dual_write_status, migration_lines
-from ktui._widgets.text.cells import Tone, plain
+from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, Migration, Mode
+from ktui.tui.cli.cluster.status_json import status_document
+from ktui.tui.cli.cluster.status_text import status_lines
+from ktui.tui.text.migration import describe_broker_modes, dual_write_status, migration_lines
+from ktui.widgets.text.cells import Tone, plain
 from tests.tui.builders import NOW, broker, small
 
 MIGRATION = Migration(101, 7, 4_981, NOW - 2, (1, 2))

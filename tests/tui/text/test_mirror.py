@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from ktui._adapters.mirror.model import Flow, MirroredTopic, Readiness, StandbyGroup
-from ktui._tui.text.mirror import describe_flow, flow_tone, group_figures
-from ktui._widgets.text.cells import Tone
+from ktui.adapters.mirror.model import Flow, MirroredTopic, Readiness, StandbyGroup
+from ktui.tui.text.mirror import describe_flow, flow_tone, group_figures
+from ktui.widgets.text.cells import Tone
 
 BILLING = StandbyGroup("billing", Readiness.READY, 1_200, 0)
 HIDDEN = StandbyGroup("hidden", Readiness.UNKNOWN)

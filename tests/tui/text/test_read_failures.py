@@ -1,8 +1,8 @@
 from __future__ import annotations
 
-from ktui._adapters.cluster.model import ReadFailure
-from ktui._tui.text.read_failures import MAX_FAILURE_LINES, read_failure_lines
-from ktui._widgets.text.cells import plain
+from ktui.adapters.cluster.model import ReadFailure
+from ktui.tui.text.read_failures import MAX_FAILURE_LINES, read_failure_lines
+from ktui.widgets.text.cells import plain
 from tests.tui.builders import NOW
 from tests.tui.states import zookeeper_lost
 

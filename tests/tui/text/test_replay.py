@@ -5,10 +5,10 @@ from datetime import UTC, datetime, timedelta, timezone
 
 import pytest
 
-from ktui._adapters.recordings.playback_status import PlaybackStatus
-from ktui._tui.text.replay import out_of_range_message, parse_seek_target, replay_line
-from ktui._tui.text.times import TimeFormatter
-from ktui._widgets.text.cells import plain
+from ktui.adapters.recordings.playback_status import PlaybackStatus
+from ktui.tui.text.replay import out_of_range_message, parse_seek_target, replay_line
+from ktui.tui.text.times import TimeFormatter
+from ktui.widgets.text.cells import plain
 
 BEGAN = datetime(2026, 11, 24, 23, 50, tzinfo=UTC).timestamp()
 PLAYING = PlaybackStatus(at=BEGAN + 60, begins_at=BEGAN, ends_at=BEGAN + 3_600)

@@ -2,7 +2,7 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._tui.text.sanitise import safe
+from ktui.tui.text.sanitise import safe
 
 
 @pytest.mark.parametrize("text", ["", "orders", "Größe 漢字 ●", "a b"])

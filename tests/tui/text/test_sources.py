@@ -2,11 +2,11 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from ktui._adapters.cluster.model import ClusterSnapshot, ReadFailure
-from ktui._tui.cli.cluster.status_text import status_lines
-from ktui._tui.views.overview.broker_panel import broker_panel
-from ktui._tui.views.overview.facts import OverviewFacts
-from ktui._widgets.text.cells import plain
+from ktui.adapters.cluster.model import ClusterSnapshot, ReadFailure
+from ktui.tui.cli.cluster.status_text import status_lines
+from ktui.tui.views.overview.broker_panel import broker_panel
+from ktui.tui.views.overview.facts import OverviewFacts
+from ktui.widgets.text.cells import plain
 from tests.tui.builders import NOW, small
 
 FOLLOWED = "Source      metadata log (requires ClusterAction, which allows impersonation)"

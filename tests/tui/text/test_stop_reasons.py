@@ -2,8 +2,8 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._adapters.safe_to_stop.model import MissingEvidence, ReasonKind, UnsafeReason
-from ktui._tui.text.stop_reasons import describe_stop_reason
+from ktui.adapters.safe_to_stop.model import MissingEvidence, ReasonKind, UnsafeReason
+from ktui.tui.text.stop_reasons import describe_stop_reason
 
 ONE = (("orders", (3,)),)
 FOUR = (("orders", (0, 1, 2, 3)),)

@@ -11,12 +11,12 @@ from rich.color import Color as RichColor
 from rich.color import ColorSystem
 from textual.color import Color
 
-from ktui._adapters.common.errors import ConfigError
-from ktui._tui.console.settings import ConsoleAppearance
-from ktui._tui.profiles.config import Config, read_config
-from ktui._tui.themes.palettes import OWN_THEMES, resolve_appearance
-from ktui._tui.themes.saved_theme import save_theme
-from ktui._tui.themes.textual_themes import KNOWN_THEMES, adapt_textual_theme
+from ktui.adapters.common.errors import ConfigError
+from ktui.tui.console.settings import ConsoleAppearance
+from ktui.tui.profiles.config import Config, read_config
+from ktui.tui.themes.palettes import OWN_THEMES, resolve_appearance
+from ktui.tui.themes.saved_theme import save_theme
+from ktui.tui.themes.textual_themes import KNOWN_THEMES, adapt_textual_theme
 from tests.tui.builders import small, without_broker_2
 from tests.tui.harness import Console, console
 

@@ -8,14 +8,14 @@ from collections.abc import Iterator
 
 import pytest
 
-from ktui._adapters.problems.model import Problem, ProblemKind, ProblemSubject, Severity
-from ktui._tui.console.settings import ConsoleAppearance
-from ktui._tui.problems.fitted_title import fit_problem_title
-from ktui._tui.text import sanitise
-from ktui._tui.text.sanitise import safe
-from ktui._tui.tty.charset import Charset, detect_charset
-from ktui._widgets.text.ascii_symbols import REPLACED_SYMBOLS, TABLE
-from ktui._widgets.text.fitting import text_width
+from ktui.adapters.problems.model import Problem, ProblemKind, ProblemSubject, Severity
+from ktui.tui.console.settings import ConsoleAppearance
+from ktui.tui.problems.fitted_title import fit_problem_title
+from ktui.tui.text import sanitise
+from ktui.tui.text.sanitise import safe
+from ktui.tui.tty.charset import Charset, detect_charset
+from ktui.widgets.text.ascii_symbols import REPLACED_SYMBOLS, TABLE
+from ktui.widgets.text.fitting import text_width
 from tests.support.programs.terminal import ROOT, Terminal
 from tests.tui.builders import kraft, small, topic, without_broker_2
 from tests.tui.harness import console

@@ -8,19 +8,19 @@ from typing import Final
 
 import pytest
 
-from ktui._tui.tty.crash import format_crash_report, report_crash
+from ktui.tui.tty.crash import format_crash_report, report_crash
 from tests.support.network.non_kafka_servers import closed_port
 from tests.support.programs.terminal import ROOT, Terminal
 
 SECRETS: Final = ("hunter2", "payments-eu", "broker7.corp.example")
 PROGRAM: Final = f"""
-from ktui._tui.application import app
+from ktui.tui.application import app
 def fault(self):
     password, topic = "hunter2", "payments-eu"
     raise RuntimeError(f"no answer for {{topic}} of broker7.corp.example with {{password}}")
 app.KtuiApp.WHERE = fault
-from ktui._tui.cli import console
-from ktui._tui.cli.log import start_log
+from ktui.tui.cli import console
+from ktui.tui.cli.log import start_log
 start_log(None)
 console.open_console(bootstrap_servers="{closed_port()}", bootstrap_controllers=None, zookeeper=None)
 """

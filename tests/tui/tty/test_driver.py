@@ -9,8 +9,8 @@ import pytest
 from textual import events
 from textual.message import Message
 
-from ktui._tui.tty import driver as own_driver
-from ktui._tui.tty.driver import BlockingInputDriver, _SelectableEvent
+from ktui.tui.tty import driver as own_driver
+from ktui.tui.tty.driver import BlockingInputDriver, _SelectableEvent
 from tests.support.patience import PATIENCE_S
 
 

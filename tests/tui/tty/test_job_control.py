@@ -8,7 +8,7 @@ import sys
 
 import pytest
 
-from ktui._tui.tty import terminal
+from ktui.tui.tty import terminal
 from tests.support.programs.job_control import suspend_and_expect_return
 from tests.support.programs.terminal import ROOT, Terminal
 

@@ -2,7 +2,7 @@ from __future__ import annotations
 
 import asyncio
 
-from ktui._tui.tty.base_app import BaseApp
+from ktui.tui.tty.base_app import BaseApp
 
 
 class PriorityCheckApp(BaseApp[tuple[bool, bool]]):

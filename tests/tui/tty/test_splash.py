@@ -12,8 +12,8 @@ ENV: Final = {"PYTHONPATH": str(ROOT / "src"), "COLORTERM": None}
 PROGRAM: Final = """
 import sys
 from select import select
-from ktui._tui.tty import terminal
-from ktui._tui.tty.splash import first_frame
+from ktui.tui.tty import terminal
+from ktui.tui.tty.splash import first_frame
 terminal.prepare()
 try:
     with first_frame("prod\\x1b]0;evil\\x07", "connecting…"):

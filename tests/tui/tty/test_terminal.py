@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from ktui._tui.tty import terminal
+from ktui.tui.tty import terminal
 from tests.support.patience import PROCESS_PATIENCE_S
 
 ROOT = Path(__file__).resolve().parents[3]
@@ -54,7 +54,7 @@ def test_colour_support_is_detected_from_the_environment(environ: dict[str, str]
 def test_exit_is_not_blocked_by_a_stuck_background_poller() -> None:
     program = (
         "import threading, time\n"
-        "from ktui._tui.tty import terminal\n"
+        "from ktui.tui.tty import terminal\n"
         "class Stuck:\n"
         "    def stop(self, limit_s=1.0):\n"
         "        time.sleep(3600)\n"
@@ -71,14 +71,14 @@ def test_exit_is_not_blocked_by_a_stuck_background_poller() -> None:
 
 
 def test_the_terminal_module_does_not_import_textual() -> None:
-    program = "import sys, ktui._tui.tty.terminal; sys.exit('textual' in sys.modules)"
+    program = "import sys, ktui.tui.tty.terminal; sys.exit('textual' in sys.modules)"
     done = subprocess.run([sys.executable, "-c", program], env={"PYTHONPATH": str(ROOT / "src")}, check=False)
     assert done.returncode == 0
 
 
 def test_a_scheduled_forced_exit_ends_a_hung_process() -> None:
     program = (
-        "import time\nfrom ktui._tui.tty import terminal\n"
+        "import time\nfrom ktui.tui.tty import terminal\n"
         "terminal.schedule_forced_exit(7, 0.1)\ntime.sleep(3600)\n"
     )
     done = subprocess.run(

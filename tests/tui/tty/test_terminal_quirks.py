@@ -5,8 +5,8 @@ import sys
 
 import pytest
 
-from ktui._tui.tty import installation
-from ktui._tui.tty.unexpected_errors import log_unexpected_error
+from ktui.tui.tty import installation
+from ktui.tui.tty.unexpected_errors import log_unexpected_error
 from tests.support.programs.terminal import ROOT, Terminal
 
 
@@ -52,5 +52,5 @@ def test_error_message_advises_a_restart_if_ktui_was_upgraded_while_running(
     monkeypatch.setattr(installation, "_IDENTITY_AT_START", installation._identity())
     if is_upgraded:
         os.utime(module, (1, 1))
-    message = log_unexpected_error(ModuleNotFoundError("ktui._tui.views.tail"), "a screen")
+    message = log_unexpected_error(ModuleNotFoundError("ktui.tui.views.tail"), "a screen")
     assert (message == installation.REPLACED_MESSAGE) is is_upgraded

@@ -11,7 +11,7 @@ from textual.dom import DOMNode
 from textual.drivers.linux_driver import LinuxDriver
 from textual.screen import Screen
 
-from ktui._tui.application.app import KtuiApp
+from ktui.tui.application.app import KtuiApp
 from tests.support.programs.terminal import ROOT, Terminal
 from tests.tui.builders import small
 from tests.tui.harness import console
@@ -79,7 +79,7 @@ def test_crash_is_detected_from_the_return_code_if_textual_stores_no_exception(
 def test_driver_falls_back_to_textuals_input_loop_if_private_attributes_are_missing(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    from ktui._tui.tty.driver import BlockingInputDriver
+    from ktui.tui.tty.driver import BlockingInputDriver
 
     read = list[str]()
     monkeypatch.setattr(LinuxDriver, "run_input_thread", lambda driver: read.append("keys"))

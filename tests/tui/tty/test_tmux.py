@@ -2,7 +2,7 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._tui.tty.tmux import _load_buffer
+from ktui.tui.tty.tmux import _load_buffer
 
 
 @pytest.mark.parametrize(("rejected", "arguments"), [("none", "load-buffer -w -"), ("-w", "load-buffer -")])

@@ -11,38 +11,38 @@ from typing import Any, Final, TypeVar
 
 import pytest
 
-from ktui._adapters.acls.model import Quota, ScramUser
-from ktui._adapters.changes.executor import ChangeExecutor, ChangePaths
-from ktui._adapters.changes.reassignments.progress import ReassignmentProgress
-from ktui._adapters.changes.reassignments.throttle import ThrottleStatus
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.client.requests.config_values import ConfigSource, ConfigValue
-from ktui._adapters.client.requests.transactions import Transaction
-from ktui._adapters.cluster.model import BrokerState
-from ktui._adapters.cluster.topics import TopicMap
-from ktui._adapters.connectors import clusters
-from ktui._adapters.groups.history.lag import GroupHistory
-from ktui._adapters.groups.history.model import Generation
-from ktui._adapters.latency.model import LatencySnapshot
-from ktui._adapters.polling import last_writes, topic_details, topic_producers
-from ktui._adapters.polling.topic_details import TopicDetails
-from ktui._adapters.polling.topic_producers import TopicProducers
-from ktui._adapters.records.key_stats import sampler
-from ktui._adapters.transactions.model import PartitionTransaction, TransactionsSnapshot
-from ktui._adapters.transactions.verdict import NO_VERDICT, TransactionStatus, TransactionVerdict
-from ktui._tui.views.acls import view as acls_view
-from ktui._tui.views.brokers import settings_view
-from ktui._tui.views.causes import view as causes_view
-from ktui._tui.views.group_history import view as history_view
-from ktui._tui.views.log_levels import view as log_levels_view
-from ktui._tui.views.mirror.monitor import MirrorMonitor, PeerReport
-from ktui._tui.views.quotas import view as quotas_view
-from ktui._tui.views.reassignments import view as reassignments_view
-from ktui._tui.views.review import view as review_view
-from ktui._tui.views.safe_to_stop import poller
-from ktui._tui.views.topic.tabs import access
-from ktui._tui.views.upgrades import view as upgrade_view
-from ktui._tui.views.users import view as users_view
+from ktui.adapters.acls.model import Quota, ScramUser
+from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
+from ktui.adapters.changes.reassignments.progress import ReassignmentProgress
+from ktui.adapters.changes.reassignments.throttle import ThrottleStatus
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.requests.config_values import ConfigSource, ConfigValue
+from ktui.adapters.client.requests.transactions import Transaction
+from ktui.adapters.cluster.model import BrokerState
+from ktui.adapters.cluster.topics import TopicMap
+from ktui.adapters.connectors import clusters
+from ktui.adapters.groups.history.lag import GroupHistory
+from ktui.adapters.groups.history.model import Generation
+from ktui.adapters.latency.model import LatencySnapshot
+from ktui.adapters.polling import last_writes, topic_details, topic_producers
+from ktui.adapters.polling.topic_details import TopicDetails
+from ktui.adapters.polling.topic_producers import TopicProducers
+from ktui.adapters.records.key_stats import sampler
+from ktui.adapters.transactions.model import PartitionTransaction, TransactionsSnapshot
+from ktui.adapters.transactions.verdict import NO_VERDICT, TransactionStatus, TransactionVerdict
+from ktui.tui.views.acls import view as acls_view
+from ktui.tui.views.brokers import settings_view
+from ktui.tui.views.causes import view as causes_view
+from ktui.tui.views.group_history import view as history_view
+from ktui.tui.views.log_levels import view as log_levels_view
+from ktui.tui.views.mirror.monitor import MirrorMonitor, PeerReport
+from ktui.tui.views.quotas import view as quotas_view
+from ktui.tui.views.reassignments import view as reassignments_view
+from ktui.tui.views.review import view as review_view
+from ktui.tui.views.safe_to_stop import poller
+from ktui.tui.views.topic.tabs import access
+from ktui.tui.views.upgrades import view as upgrade_view
+from ktui.tui.views.users import view as users_view
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.in_memory_dead_letters import DLQ, with_dead_letters
 from tests.adapters.groups.causes import fact_builders

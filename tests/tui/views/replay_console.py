@@ -8,11 +8,11 @@ from datetime import UTC
 from pathlib import Path
 from typing import Any
 
-from ktui._adapters.recordings.player import Player
-from ktui._adapters.recordings.recording import Recording
-from ktui._adapters.recordings.replay_feed import ReplayFeed
-from ktui._tui.application.app import KtuiApp
-from ktui._tui.console.settings import ConsoleSettings
+from ktui.adapters.recordings.player import Player
+from ktui.adapters.recordings.recording import Recording
+from ktui.adapters.recordings.replay_feed import ReplayFeed
+from ktui.tui.application.app import KtuiApp
+from ktui.tui.console.settings import ConsoleSettings
 from tests.tui.harness import SMALL, Console
 
 

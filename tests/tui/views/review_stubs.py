@@ -6,8 +6,8 @@ import asyncio
 from collections.abc import Callable
 from dataclasses import dataclass, field, replace
 
-from ktui._adapters.review.log_config import parse_log_config
-from ktui._adapters.review.model import (
+from ktui.adapters.review.log_config import parse_log_config
+from ktui.adapters.review.model import (
     DAY_MS,
     Finding,
     FindingKind,

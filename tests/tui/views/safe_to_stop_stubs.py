@@ -6,10 +6,10 @@ import asyncio
 from collections.abc import Callable, Collection
 from types import SimpleNamespace
 
-from ktui._adapters.cluster.model import ClusterSnapshot, Quorum
-from ktui._adapters.common.errors import NoResponseError
-from ktui._adapters.safe_to_stop.judge import assess_stop
-from ktui._adapters.safe_to_stop.model import StopAssessment
+from ktui.adapters.cluster.model import ClusterSnapshot, Quorum
+from ktui.adapters.common.errors import NoResponseError
+from ktui.adapters.safe_to_stop.judge import assess_stop
+from ktui.adapters.safe_to_stop.model import StopAssessment
 
 
 class Brokers:

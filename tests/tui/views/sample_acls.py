@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from ktui._adapters.acls.model import AclEntry
+from ktui.adapters.acls.model import AclEntry
 
 RULES = (
     AclEntry("User:*", "Topic", "orders", "literal", "Describe", "Allow"),

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from array import array
 
-from ktui._adapters.groups.history.commits import Commits
-from ktui._adapters.groups.history.lag import GroupHistory, LagPeriod, LagPoint
-from ktui._adapters.groups.history.model import Generation, GroupLog
+from ktui.adapters.groups.history.commits import Commits
+from ktui.adapters.groups.history.lag import GroupHistory, LagPeriod, LagPoint
+from ktui.adapters.groups.history.model import Generation, GroupLog
 from tests.tui.builders import NOW
 from tests.tui.group_builders import OTHER, READER
 

@@ -5,16 +5,16 @@ from typing import Any
 
 import pytest
 
-from ktui._adapters.acls.model import AclEntry, Quota, ScramUser
-from ktui._adapters.client.connections.blocking.policy import PURPOSE, Purpose
-from ktui._adapters.common.errors import AuthorizationError, RequestError
-from ktui._adapters.polling import topic_details
-from ktui._adapters.polling.topic_details import TopicDetails
-from ktui._tui.actions.page_stack import Location, ScreenName
-from ktui._tui.views.acls import view as access
-from ktui._tui.views.quotas import view as quotas_view
-from ktui._tui.views.topic.tabs import access as tab
-from ktui._tui.views.users import view as users
+from ktui.adapters.acls.model import AclEntry, Quota, ScramUser
+from ktui.adapters.client.connections.blocking.policy import PURPOSE, Purpose
+from ktui.adapters.common.errors import AuthorizationError, RequestError
+from ktui.adapters.polling import topic_details
+from ktui.adapters.polling.topic_details import TopicDetails
+from ktui.tui.actions.page_stack import Location, ScreenName
+from ktui.tui.views.acls import view as access
+from ktui.tui.views.quotas import view as quotas_view
+from ktui.tui.views.topic.tabs import access as tab
+from ktui.tui.views.users import view as users
 from tests.tui.builders import small
 from tests.tui.harness import Console, console
 from tests.tui.views.sample_acls import RULES

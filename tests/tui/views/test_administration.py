@@ -11,18 +11,18 @@ from typing import Any
 import pytest
 from textual import events
 
-from ktui._adapters.changes.executor import ChangePaths
-from ktui._adapters.changes.reassignments.throttle import CLEAR_THROTTLE_COMMAND
-from ktui._adapters.changes.topics.definition import TopicDefinition, save_definition
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._compat.retired.console_advice import with_console_keys
-from ktui._tui.dialogs import form_flow
-from ktui._tui.dialogs.host import show_change
-from ktui._tui.text.times import TimeFormatter
-from ktui._tui.views.tabs import current_tab
-from ktui._widgets.tables.big_table import BigTable
-from ktui._widgets.text.cells import line, plain
+from ktui.adapters.changes.executor import ChangePaths
+from ktui.adapters.changes.reassignments.throttle import CLEAR_THROTTLE_COMMAND
+from ktui.adapters.changes.topics.definition import TopicDefinition, save_definition
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.tui.dialogs import form_flow
+from ktui.tui.dialogs.host import show_change
+from ktui.tui.text.times import TimeFormatter
+from ktui.tui.views.tabs import current_tab
+from ktui.widgets.tables.big_table import BigTable
+from ktui.widgets.text.cells import line, plain
 from tests.adapters.changes.in_memory_cluster import SlowCluster
+from tests.support.leftovers.console_advice import with_console_keys
 from tests.tui.builders import NOW, kraft, partition, topic
 from tests.tui.harness import console
 from tests.tui.views.administration import SNAPSHOT, Stage, on_topics, opened

@@ -7,9 +7,9 @@ from unittest.mock import AsyncMock, Mock
 
 import pytest
 
-from ktui._adapters.client.connections.blocking.guard import unanswered_brokers
-from ktui._adapters.client.connections.blocking.slots import ClusterSlots, UnansweredRequest
-from ktui._adapters.cluster.model import NO_BROKER, OTHER_CLUSTER, ReadFailure
+from ktui.adapters.client.connections.blocking.guard import unanswered_brokers
+from ktui.adapters.client.connections.blocking.slots import ClusterSlots, UnansweredRequest
+from ktui.adapters.cluster.model import NO_BROKER, OTHER_CLUSTER, ReadFailure
 from tests.tui.builders import NOW, kraft, small, topic, without_broker_2, zookeeper
 from tests.tui.harness import console
 

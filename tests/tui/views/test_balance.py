@@ -12,12 +12,12 @@ from typing import Any
 
 import pytest
 
-from ktui._adapters.changes.operations import balance
-from ktui._adapters.changes.operations.balance import BalanceDisks
-from ktui._adapters.changes.reassignments.batched.journal_file import open_journal
-from ktui._adapters.cluster.model import ClusterSnapshot, LogDirUsage
-from ktui._adapters.common.running_work import take_interruptions, track
-from ktui._tui.views.balance.running import RUNNING
+from ktui.adapters.changes.operations import balance
+from ktui.adapters.changes.operations.balance import BalanceDisks
+from ktui.adapters.changes.reassignments.batched.journal_file import open_journal
+from ktui.adapters.cluster.model import ClusterSnapshot, LogDirUsage
+from ktui.adapters.common.running_work import take_interruptions, track
+from ktui.tui.views.balance.running import RUNNING
 from tests.adapters.changes.uneven_cluster import UnevenCluster
 from tests.adapters.recordings.derived.recorded_cluster import incident
 from tests.tui.harness import Console, console

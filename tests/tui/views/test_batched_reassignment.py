@@ -6,8 +6,8 @@ from types import SimpleNamespace
 
 import pytest
 
-from ktui._adapters.common import exit_hooks
-from ktui._tui.views.balance.running import RUNNING
+from ktui.adapters.common import exit_hooks
+from ktui.tui.views.balance.running import RUNNING
 from tests.adapters.changes.uneven_cluster import UnevenCluster
 from tests.tui.harness import console
 from tests.tui.scripted_feed import SilentPool

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._tui.actions.page_stack import Location
-from ktui._tui.views.view import breadcrumb_line
-from ktui._widgets.text.cells import plain
+from ktui.tui.actions.page_stack import Location
+from ktui.tui.views.view import breadcrumb_line
+from ktui.widgets.text.cells import plain
 from tests.tui.builders import small
 from tests.tui.harness import console
 

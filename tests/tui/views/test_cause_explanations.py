@@ -6,11 +6,11 @@ import shlex
 
 import pytest
 
-from ktui._adapters.common.decoded_text import RecordPart
-from ktui._adapters.common.masking import MaskRule, Masks
-from ktui._adapters.common.suggestions import naming_cluster
-from ktui._adapters.groups.causes.facts import GroupFacts, OpenTransaction
-from ktui._adapters.groups.causes.finding import (
+from ktui.adapters.common.decoded_text import RecordPart
+from ktui.adapters.common.masking import MaskRule, Masks
+from ktui.adapters.common.suggestions import naming_cluster
+from ktui.adapters.groups.causes.facts import GroupFacts, OpenTransaction
+from ktui.adapters.groups.causes.finding import (
     BeyondEndEvidence,
     BrokerEvidence,
     Evidence,
@@ -24,17 +24,17 @@ from ktui._adapters.groups.causes.finding import (
     StuckRecordEvidence,
     ThroughputEvidence,
 )
-from ktui._adapters.groups.causes.last_commit import LastCommit
-from ktui._adapters.transactions.verdict import TransactionStatus, TransactionVerdict
-from ktui._tui.views.causes.explanations import (
+from ktui.adapters.groups.causes.last_commit import LastCommit
+from ktui.adapters.transactions.verdict import TransactionStatus, TransactionVerdict
+from ktui.tui.views.causes.explanations import (
     TITLES,
     explain_finding,
     format_finding_position,
     no_cause_message,
     without_masked_keys,
 )
-from ktui._tui.views.causes.rows import finding_detail_lines
-from ktui._widgets.text.cells import plain
+from ktui.tui.views.causes.rows import finding_detail_lines
+from ktui.widgets.text.cells import plain
 from tests.adapters.groups.causes.fact_builders import NOW as NOW_THERE
 from tests.adapters.groups.causes.fact_builders import commits, group, part, unread
 from tests.tui.builders import NOW

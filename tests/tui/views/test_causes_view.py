@@ -7,15 +7,15 @@ from types import SimpleNamespace
 
 import pytest
 
-from ktui._adapters.common.decoded_text import RecordPart
-from ktui._adapters.common.errors import AdapterError, NoResponseError
-from ktui._adapters.common.masking import MaskRule
-from ktui._adapters.groups.causes.facts import BrokerIssue, GroupFacts, HotKey, OpenTransaction
-from ktui._adapters.groups.model import LagStatus
-from ktui._tui.actions.page_stack import Location
-from ktui._tui.resources.groups import SelectedGroup
-from ktui._tui.views.causes import view as causes_view
-from ktui._widgets.text.cells import plain
+from ktui.adapters.common.decoded_text import RecordPart
+from ktui.adapters.common.errors import AdapterError, NoResponseError
+from ktui.adapters.common.masking import MaskRule
+from ktui.adapters.groups.causes.facts import BrokerIssue, GroupFacts, HotKey, OpenTransaction
+from ktui.adapters.groups.model import LagStatus
+from ktui.tui.actions.page_stack import Location
+from ktui.tui.resources.groups import SelectedGroup
+from ktui.tui.views.causes import view as causes_view
+from ktui.widgets.text.cells import plain
 from tests.adapters.groups.causes.fact_builders import (
     NOW,
     commits,

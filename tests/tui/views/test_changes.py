@@ -12,19 +12,19 @@ from typing import Any
 
 import pytest
 
-from ktui._adapters.changes.admin import ClusterInfo, TopicDefaults
-from ktui._adapters.changes.executor import ChangeExecutor, ChangePaths
-from ktui._adapters.changes.topic_spec import CreateTopic, DeleteTopic
-from ktui._adapters.changes.waiting import WaitPolicy
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.client.requests.change_result import ChangeResult
-from ktui._adapters.client.requests.config_values import ConfigSource
-from ktui._adapters.cluster.model import BrokerState, ReadFailure
-from ktui._adapters.common.errors import NoResponseError
-from ktui._adapters.polling import topic_details
-from ktui._adapters.polling.topic_details import TopicDetails
-from ktui._tui.views.topics import changes as topic_changes
+from ktui.adapters.changes.admin import ClusterInfo, TopicDefaults
+from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
+from ktui.adapters.changes.topic_spec import CreateTopic, DeleteTopic
+from ktui.adapters.changes.waiting import WaitPolicy
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.requests.change_result import ChangeResult
+from ktui.adapters.client.requests.config_values import ConfigSource
+from ktui.adapters.cluster.model import BrokerState, ReadFailure
+from ktui.adapters.common.errors import NoResponseError
+from ktui.adapters.polling import topic_details
+from ktui.adapters.polling.topic_details import TopicDetails
+from ktui.tui.views.topics import changes as topic_changes
 from tests.adapters.changes.fake_admin import FIRST_ID, FakeAdmin
 from tests.tui.builders import sizes, small, topic
 from tests.tui.harness import Console, console

@@ -4,8 +4,8 @@ from pathlib import Path
 
 import pytest
 
-from ktui._adapters.records.decoding.decoder import Decoder
-from ktui._tui.views.tail.export import export_records
+from ktui.adapters.records.decoding.decoder import Decoder
+from ktui.tui.views.tail.export import export_records
 from tests.tui.builders import small
 from tests.tui.harness import console
 from tests.tui.rate_builders import busy, rates

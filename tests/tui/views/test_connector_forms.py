@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._adapters.common.errors import ConfigError
-from ktui._tui.views.connectors.forms import EXTRA_CONFIGS_FIELD, changed_configs, classes_by_short_name
+from ktui.adapters.common.errors import ConfigError
+from ktui.tui.views.connectors.forms import EXTRA_CONFIGS_FIELD, changed_configs, classes_by_short_name
 
 
 def test_pasted_connector_json_is_parsed_into_configs() -> None:

@@ -9,14 +9,14 @@ from types import SimpleNamespace
 
 import pytest
 
-from ktui._adapters.changes.executor import ChangeExecutor, ChangePaths
-from ktui._adapters.changes.waiting import WaitPolicy
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.common.web_address import parse_web_address
-from ktui._adapters.connectors import poller, problems
-from ktui._adapters.connectors.clusters import create_workers
-from ktui._tui.actions.page_stack import Location, ScreenName
-from ktui._tui.application.notifications import PERSISTENT_TIMEOUT_S
+from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
+from ktui.adapters.changes.waiting import WaitPolicy
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.web_address import parse_web_address
+from ktui.adapters.connectors import poller, problems
+from ktui.adapters.connectors.clusters import create_workers
+from ktui.tui.actions.page_stack import Location, ScreenName
+from ktui.tui.application.notifications import PERSISTENT_TIMEOUT_S
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.connectors.stub_worker import StubWorker
 from tests.adapters.records.decoding.stub_registry import StubRegistry

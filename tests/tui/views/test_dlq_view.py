@@ -10,12 +10,12 @@ from typing import Any
 
 import pytest
 
-from ktui._adapters.changes.executor import ChangeExecutor, ChangePaths
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.cluster.topics import TopicMap
-from ktui._adapters.common.decoded_text import RecordPart
-from ktui._adapters.common.masking import MaskRule
-from ktui._tui.views.tail.read_options import create_decoder
+from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.cluster.topics import TopicMap
+from ktui.adapters.common.decoded_text import RecordPart
+from ktui.adapters.common.masking import MaskRule
+from ktui.tui.views.tail.read_options import create_decoder
 from tests.adapters.changes import in_memory_dead_letters
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.in_memory_dead_letters import DLQ, InMemoryDeadLetters, with_dead_letters

@@ -5,8 +5,8 @@ from __future__ import annotations
 from types import SimpleNamespace
 from unittest.mock import Mock
 
-from ktui._tui.views.draw_throttle import MAX_DRAW_INTERVAL_S, DrawThrottle
-from ktui._widgets.output.ordered_keys import OrderedKeysApp
+from ktui.tui.views.draw_throttle import MAX_DRAW_INTERVAL_S, DrawThrottle
+from ktui.widgets.output.ordered_keys import OrderedKeysApp
 from tests.tui.scripted_feed import Clocks
 
 

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from ktui._adapters.rates.change_rule import TrafficChange
+from ktui.adapters.rates.change_rule import TrafficChange
 from tests.adapters.timeline.scripted_cluster import ScriptedCluster, topic, without
 from tests.tui.builders import NOW, kraft, small
 from tests.tui.builders import topic as cluster_topic
@@ -234,7 +234,7 @@ async def test_events_screen_points_to_topics_that_went_idle_until_that_is_old_n
 async def test_traffic_notes_leave_room_for_the_events_of_the_selected_group(
     listed: int, is_recorded: bool, notes: int, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("ktui._tui.views.events.view.is_recorded", lambda name: is_recorded)
+    monkeypatch.setattr("ktui.tui.views.events.view.is_recorded", lambda name: is_recorded)
     scripted = cluster_at_noon()
     for number in range(listed - 1):
         scripted.wait(6)

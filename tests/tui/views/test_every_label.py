@@ -8,18 +8,18 @@ from pathlib import Path
 
 import pytest
 
-from ktui._adapters.records.tail_spec import TailSpec
-from ktui._tui.actions.page_stack import Location
-from ktui._tui.actions.screens import BY_NAME as SCREENS
-from ktui._tui.application.command_line import parse
-from ktui._tui.views.pages import load_view_class
-from ktui._tui.views.tabbed_view import TabbedView
-from ktui._tui.views.table_screen import TableScreen
-from ktui._tui.views.tail.queries import counting_by
-from ktui._widgets.tables.big_table import BigTable
-from ktui._widgets.tables.grid import Grid
-from ktui._widgets.tables.table_lines import GUTTER
-from ktui._widgets.text.cells import plain
+from ktui.adapters.records.tail_spec import TailSpec
+from ktui.tui.actions.page_stack import Location
+from ktui.tui.actions.screens import BY_NAME as SCREENS
+from ktui.tui.application.command_line import parse
+from ktui.tui.views.pages import load_view_class
+from ktui.tui.views.tabbed_view import TabbedView
+from ktui.tui.views.table_screen import TableScreen
+from ktui.tui.views.tail.queries import counting_by
+from ktui.widgets.tables.big_table import BigTable
+from ktui.widgets.tables.grid import Grid
+from ktui.widgets.tables.table_lines import GUTTER
+from ktui.widgets.text.cells import plain
 from tests.support.naming import LONG_NAMINGS, Naming, dotted
 from tests.tui.builders import kraft, topic
 from tests.tui.harness import SMALL, Console, console

@@ -9,17 +9,17 @@ import re
 
 import pytest
 
-from ktui._adapters.records.tail_spec import TailSpec
-from ktui._tui.actions.commands import BY_NAME
-from ktui._tui.actions.page_stack import Location
-from ktui._tui.actions.screens import BY_NAME as SCREENS
-from ktui._tui.subject import Kind
-from ktui._tui.views.object_keys import EXCEPTIONS
-from ktui._tui.views.pages import load_view_class
-from ktui._tui.views.tabbed_view import TabbedView
-from ktui._tui.views.table_screen import TableScreen
-from ktui._tui.views.tail.queries import counting_by
-from ktui._widgets.text.cells import plain
+from ktui.adapters.records.tail_spec import TailSpec
+from ktui.tui.actions.commands import BY_NAME
+from ktui.tui.actions.page_stack import Location
+from ktui.tui.actions.screens import BY_NAME as SCREENS
+from ktui.tui.subject import Kind
+from ktui.tui.views.object_keys import EXCEPTIONS
+from ktui.tui.views.pages import load_view_class
+from ktui.tui.views.tabbed_view import TabbedView
+from ktui.tui.views.table_screen import TableScreen
+from ktui.tui.views.tail.queries import counting_by
+from ktui.widgets.text.cells import plain
 from tests.support.naming import LONG_NAMINGS
 from tests.tui.harness import SMALL
 from tests.tui.views.filled_console import SUBJECTS, filled_console, named

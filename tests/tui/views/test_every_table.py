@@ -16,22 +16,22 @@ from typing import Final
 
 import pytest
 
-from ktui._adapters.records.tail_spec import TailSpec
-from ktui._tui.actions.commands import BY_NAME
-from ktui._tui.actions.page_stack import Location
-from ktui._tui.actions.screens import BY_NAME as SCREENS
-from ktui._tui.application.command_line import parse
-from ktui._tui.cells.values import cell_value
-from ktui._tui.exports.table_file import field_name
-from ktui._tui.views.pages import load_view_class
-from ktui._tui.views.tabbed_view import TabbedView
-from ktui._tui.views.table_screen import TableScreen
-from ktui._tui.views.tail.queries import counting_by
-from ktui._widgets.tables.big_table import BigTable
-from ktui._widgets.tables.columns import lay_out
-from ktui._widgets.tables.rows import Row
-from ktui._widgets.tables.table_lines import GUTTER
-from ktui._widgets.text.cells import Align, ColumnSpec
+from ktui.adapters.records.tail_spec import TailSpec
+from ktui.tui.actions.commands import BY_NAME
+from ktui.tui.actions.page_stack import Location
+from ktui.tui.actions.screens import BY_NAME as SCREENS
+from ktui.tui.application.command_line import parse
+from ktui.tui.cells.values import cell_value
+from ktui.tui.exports.table_file import field_name
+from ktui.tui.views.pages import load_view_class
+from ktui.tui.views.tabbed_view import TabbedView
+from ktui.tui.views.table_screen import TableScreen
+from ktui.tui.views.tail.queries import counting_by
+from ktui.widgets.tables.big_table import BigTable
+from ktui.widgets.tables.columns import lay_out
+from ktui.widgets.tables.rows import Row
+from ktui.widgets.tables.table_lines import GUTTER
+from ktui.widgets.text.cells import Align, ColumnSpec
 from tests.tui.harness import Console
 from tests.tui.views.filled_console import SUBJECTS, exported_files, filled_console
 

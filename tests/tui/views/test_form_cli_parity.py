@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 from textual import events
 
-from ktui._adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.codec import ApiKey
 from tests.tui.views.administration import Stage, on_topics, opened
 
 

@@ -12,17 +12,17 @@ from typing import Any
 
 import pytest
 
-from ktui._adapters.acls.model import AclEntry
-from ktui._adapters.changes.change import SubjectKind
-from ktui._adapters.changes.executor import ChangeExecutor, ChangePaths
-from ktui._adapters.changes.waiting import WaitPolicy
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.client.protocol.acl_operation import AclOperation
-from ktui._adapters.groups.model import LagStatus
-from ktui._tui.dialogs import change_dialog
-from ktui._tui.text.times import TimeFormatter
-from ktui._tui.views.acls import view as access
+from ktui.adapters.acls.model import AclEntry
+from ktui.adapters.changes.change import SubjectKind
+from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
+from ktui.adapters.changes.waiting import WaitPolicy
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.groups.model import LagStatus
+from ktui.tui.dialogs import change_dialog
+from ktui.tui.text.times import TimeFormatter
+from ktui.tui.views.acls import view as access
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.in_memory_groups import READ, InMemoryGroups, with_groups
 from tests.adapters.changes.operations.group_stage import MEMBER

@@ -5,12 +5,12 @@ from datetime import UTC
 
 import pytest
 
-from ktui._adapters.groups.model import GroupDetail, GroupPartition, LagStatus
-from ktui._tui.text.times import TimeFormatter
-from ktui._tui.views.groups import group_rows
-from ktui._tui.views.groups.details import GroupDetailOptions, group_lines
-from ktui._widgets.tables.rows import Row
-from ktui._widgets.text.cells import TextRun, plain
+from ktui.adapters.groups.model import GroupDetail, GroupPartition, LagStatus
+from ktui.tui.text.times import TimeFormatter
+from ktui.tui.views.groups import group_rows
+from ktui.tui.views.groups.details import GroupDetailOptions, group_lines
+from ktui.widgets.tables.rows import Row
+from ktui.widgets.text.cells import TextRun, plain
 from tests.tui.group_builders import ARCHIVER, BILLING, detail, part
 
 OPTIONS = GroupDetailOptions(TimeFormatter(is_utc=True, zone=UTC))

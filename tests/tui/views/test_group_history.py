@@ -7,15 +7,15 @@ from typing import Any
 
 import pytest
 
-from ktui._adapters.common.errors import NoResponseError
-from ktui._adapters.groups.history.lag import GroupHistory
-from ktui._adapters.groups.history.model import GroupLog
-from ktui._adapters.groups.model import PAST_STEP_S, LagStatus
-from ktui._tui.cli.groups.history import history_document
-from ktui._tui.text.times import TimeFormatter
-from ktui._tui.views.group_history import rows
-from ktui._tui.views.group_history import view as shown
-from ktui._widgets.text.cells import plain
+from ktui.adapters.common.errors import NoResponseError
+from ktui.adapters.groups.history.lag import GroupHistory
+from ktui.adapters.groups.history.model import GroupLog
+from ktui.adapters.groups.model import PAST_STEP_S, LagStatus
+from ktui.tui.cli.groups.history import history_document
+from ktui.tui.text.times import TimeFormatter
+from ktui.tui.views.group_history import rows
+from ktui.tui.views.group_history import view as shown
+from ktui.widgets.text.cells import plain
 from tests.tui.builders import NOW, small
 from tests.tui.group_builders import BILLING, detail, part, view
 from tests.tui.harness import Console, console

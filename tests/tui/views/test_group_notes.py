@@ -1,11 +1,11 @@
 from __future__ import annotations
 
-from ktui._adapters.cluster.model import DiskSizes
-from ktui._adapters.cluster.topics import TopicSettings
-from ktui._adapters.groups.model import GroupPartition, LagStatus, Stall
-from ktui._tui.cells.lag_cells import status_cell
-from ktui._tui.views.groups.notes import TopicRetention, offset_warnings, retention_seconds
-from ktui._widgets.text.cells import plain
+from ktui.adapters.cluster.model import DiskSizes
+from ktui.adapters.cluster.topics import TopicSettings
+from ktui.adapters.groups.model import GroupPartition, LagStatus, Stall
+from ktui.tui.cells.lag_cells import status_cell
+from ktui.tui.views.groups.notes import TopicRetention, offset_warnings, retention_seconds
+from ktui.widgets.text.cells import plain
 from tests.tui.group_builders import part
 
 DAY_S = 86_400.0

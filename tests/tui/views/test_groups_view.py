@@ -4,18 +4,18 @@ from dataclasses import replace
 
 import pytest
 
-from ktui._adapters.cluster.model import INTERNAL_TOPIC, ReadFailure
-from ktui._adapters.groups.model import LagStatus
-from ktui._adapters.groups.snapshot import EMPTY_GROUPS, NO_INTEREST, GroupInterest, GroupsSnapshot
-from ktui._adapters.problems.tracker import NOT_CHECKED
-from ktui._tui.cells.row_filter import displayed_states
-from ktui._tui.cells.values import cell_value
-from ktui._tui.lists.cached_order import RESORT_S
-from ktui._tui.resources.groups import SelectedGroup
-from ktui._tui.views.groups.group_rows import summary_lines
-from ktui._tui.views.groups.rows import COLUMNS, group_row
-from ktui._tui.views.topic.group_rows import row as topic_group_row
-from ktui._widgets.text.cells import plain
+from ktui.adapters.cluster.model import INTERNAL_TOPIC, ReadFailure
+from ktui.adapters.groups.model import LagStatus
+from ktui.adapters.groups.snapshot import EMPTY_GROUPS, NO_INTEREST, GroupInterest, GroupsSnapshot
+from ktui.adapters.problems.tracker import NOT_CHECKED
+from ktui.tui.cells.row_filter import displayed_states
+from ktui.tui.cells.values import cell_value
+from ktui.tui.lists.cached_order import RESORT_S
+from ktui.tui.resources.groups import SelectedGroup
+from ktui.tui.views.groups.group_rows import summary_lines
+from ktui.tui.views.groups.rows import COLUMNS, group_row
+from ktui.tui.views.topic.group_rows import row as topic_group_row
+from ktui.widgets.text.cells import plain
 from tests.tui import production_builders
 from tests.tui.builders import NOW, kraft, partition, small, topic
 from tests.tui.group_builders import BILLING, READER, detail, listed, part, topic_consumers, view

@@ -8,11 +8,11 @@ from typing import Any
 import pytest
 from textual.widget import Widget
 
-from ktui._adapters.cluster.model import ClusterSnapshot
-from ktui._adapters.cluster.topics import Topic
-from ktui._adapters.rates.store import RateStore
-from ktui._tui.views.topics import rows
-from ktui._widgets.tables.rows import Row
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.rates.store import RateStore
+from ktui.tui.views.topics import rows
+from ktui.widgets.tables.rows import Row
 from tests.tui.builders import NOW, quorum, small, zookeeper
 from tests.tui.harness import console
 

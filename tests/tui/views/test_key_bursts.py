@@ -8,9 +8,9 @@ import pytest
 from textual import events
 from textual.keys import _character_to_key
 
-from ktui._adapters.changes.admin import TopicDefaults
-from ktui._tui.console.state import ConsoleState
-from ktui._tui.views.topics import changes
+from ktui.adapters.changes.admin import TopicDefaults
+from ktui.tui.console.state import ConsoleState
+from ktui.tui.views.topics import changes
 from tests.tui.builders import small
 from tests.tui.harness import Console, console
 

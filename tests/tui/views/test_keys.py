@@ -4,8 +4,8 @@ from pathlib import Path
 
 import pytest
 
-from ktui._tui.actions.commands import COMMANDS
-from ktui._tui.views.keys import key_bar_entries
+from ktui.tui.actions.commands import COMMANDS
+from ktui.tui.views.keys import key_bar_entries
 from tests.tui.builders import small
 from tests.tui.harness import console
 

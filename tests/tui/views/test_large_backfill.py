@@ -12,15 +12,15 @@ from typing import Any, Final
 
 import pytest
 
-from ktui._adapters.cluster.model import BrokerState
-from ktui._adapters.common.errors import ConnectionLostError
-from ktui._adapters.rates.change_rule import TrafficChange
-from ktui._adapters.rates.keys import CLUSTER
-from ktui._adapters.rates.past import pacing
-from ktui._adapters.rates.past.history import AUTOMATIC_LOOKUPS, TrafficHistory
-from ktui._adapters.rates.past.leader_search import _SAMPLE_SIZE
-from ktui._adapters.rates.past.topic_backfill import next_topics, topics_query
-from ktui._adapters.rates.snapshot import RatesSnapshot
+from ktui.adapters.cluster.model import BrokerState
+from ktui.adapters.common.errors import ConnectionLostError
+from ktui.adapters.rates.change_rule import TrafficChange
+from ktui.adapters.rates.keys import CLUSTER
+from ktui.adapters.rates.past import pacing
+from ktui.adapters.rates.past.history import AUTOMATIC_LOOKUPS, TrafficHistory
+from ktui.adapters.rates.past.leader_search import _SAMPLE_SIZE
+from ktui.adapters.rates.past.topic_backfill import next_topics, topics_query
+from ktui.adapters.rates.snapshot import RatesSnapshot
 from tests.adapters.rates import samples
 from tests.adapters.rates.past.logs import FakeLogs
 from tests.support.virtual_time import run_virtual

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._adapters.latency.model import Cause, LatencySnapshot, SlowBroker
-from ktui._tui.problems.descriptions import shell_step
+from ktui.adapters.latency.model import Cause, LatencySnapshot, SlowBroker
+from ktui.tui.problems.descriptions import shell_step
 from tests.adapters.latency.measurements import STALLING, activity, diagnosed
 from tests.tui.builders import NOW, small, without_broker_2
 from tests.tui.harness import console

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from ktui._adapters.changes.lock import WriteLock
+from ktui.adapters.changes.lock import WriteLock
 from tests.tui.builders import small
 from tests.tui.harness import console
 

@@ -10,18 +10,18 @@ from types import SimpleNamespace
 
 import pytest
 
-from ktui._adapters.acls.model import AclEntry, ScramUser
-from ktui._adapters.changes.batch import ChangeBatch
-from ktui._adapters.changes.executor import ChangeExecutor, ChangePaths
-from ktui._adapters.changes.log_level_timers import LogLevelTimers
-from ktui._adapters.changes.registry import OPERATIONS_BY_NAME
-from ktui._adapters.changes.waiting import WaitPolicy
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.client.requests.config_values import ConfigSource, ConfigValue
-from ktui._adapters.polling import topic_details
-from ktui._tui.actions.page_stack import Location
-from ktui._tui.views.acls import view as acls_view
-from ktui._tui.views.users import view as users_view
+from ktui.adapters.acls.model import AclEntry, ScramUser
+from ktui.adapters.changes.batch import ChangeBatch
+from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
+from ktui.adapters.changes.log_level_timers import LogLevelTimers
+from ktui.adapters.changes.registry import OPERATIONS_BY_NAME
+from ktui.adapters.changes.waiting import WaitPolicy
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.requests.config_values import ConfigSource, ConfigValue
+from ktui.adapters.polling import topic_details
+from ktui.tui.actions.page_stack import Location
+from ktui.tui.views.acls import view as acls_view
+from ktui.tui.views.users import view as users_view
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.in_memory_groups import with_groups
 from tests.adapters.changes.in_memory_incidents import InMemoryLoggers

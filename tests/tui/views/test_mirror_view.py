@@ -11,15 +11,15 @@ from typing import Any
 
 import pytest
 
-from ktui._adapters.client.client import KafkaClient
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.common.errors import AdapterError, ConfigError, NoResponseError
-from ktui._adapters.mirror.check import MirrorCheck
-from ktui._adapters.mirror.incoming import FlowHeartbeat, IncomingFlows
-from ktui._adapters.mirror.model import MirrorReport
-from ktui._adapters.topic_diff.side import Side
-from ktui._tui.views.mirror import monitor
-from ktui._tui.views.mirror.view import PERIOD_S
+from ktui.adapters.client.client import KafkaClient
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.errors import AdapterError, ConfigError, NoResponseError
+from ktui.adapters.mirror.check import MirrorCheck
+from ktui.adapters.mirror.incoming import FlowHeartbeat, IncomingFlows
+from ktui.adapters.mirror.model import MirrorReport
+from ktui.adapters.topic_diff.side import Side
+from ktui.tui.views.mirror import monitor
+from ktui.tui.views.mirror.view import PERIOD_S
 from tests.adapters.recordings.derived.recorded_cluster import RecordedCluster
 from tests.support.network.non_kafka_servers import closed_port
 from tests.tui.builders import small

@@ -1,11 +1,11 @@
 from __future__ import annotations
 
-from ktui._tui.actions.commands import BY_NAME
-from ktui._tui.actions.page_stack import Location
-from ktui._tui.application.picker import Picker
-from ktui._tui.resources.brokers import SelectedBroker
-from ktui._tui.resources.groups import SelectedGroup
-from ktui._tui.views.topics.view import TopicsView
+from ktui.tui.actions.commands import BY_NAME
+from ktui.tui.actions.page_stack import Location
+from ktui.tui.application.picker import Picker
+from ktui.tui.resources.brokers import SelectedBroker
+from ktui.tui.resources.groups import SelectedGroup
+from ktui.tui.views.topics.view import TopicsView
 from tests.tui.views.filled_console import filled_console
 
 

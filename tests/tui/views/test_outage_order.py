@@ -7,15 +7,15 @@ from dataclasses import replace
 
 import pytest
 
-from ktui._adapters.cluster.health import CLASSES_WORST_FIRST
-from ktui._adapters.cluster.model import BrokerState, ClusterSnapshot
-from ktui._adapters.cluster.partitions import partitions
-from ktui._adapters.live.problem_detector import ProblemDetector
-from ktui._tui.lists.selection import AllPartitions
-from ktui._tui.lists.slices import run_steps_sync
-from ktui._tui.lists.worst_first import WorstFirst
-from ktui._tui.problems.descriptions import problem_title
-from ktui._widgets.text.cells import Tone, as_line
+from ktui.adapters.cluster.health import CLASSES_WORST_FIRST
+from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
+from ktui.adapters.cluster.partitions import partitions
+from ktui.adapters.live.problem_detector import ProblemDetector
+from ktui.tui.lists.selection import AllPartitions
+from ktui.tui.lists.slices import run_steps_sync
+from ktui.tui.lists.worst_first import WorstFirst
+from ktui.tui.problems.descriptions import problem_title
+from ktui.widgets.text.cells import Tone, as_line
 from tests.tui import production_builders
 from tests.tui.builders import NOW, SETTINGS, broker, kraft, partition, topic, without_broker_2
 from tests.tui.group_builders import view

@@ -8,7 +8,7 @@ from types import SimpleNamespace
 import pytest
 from textual import events
 
-from ktui._tui.actions.page_stack import Location
+from ktui.tui.actions.page_stack import Location
 from tests.tui.builders import small
 from tests.tui.harness import SMALL, console
 from tests.tui.views.filled_console import filled_console
@@ -64,8 +64,8 @@ async def test_leaving_a_tab_cancels_its_read_and_returning_restarts_it(monkeypa
 
         return read
 
-    monkeypatch.setattr("ktui._tui.views.causes.view.CausesView._inspect_group", endless("causes"))
-    monkeypatch.setattr("ktui._tui.views.group_history.view.read_history", endless("history"))
+    monkeypatch.setattr("ktui.tui.views.causes.view.CausesView._inspect_group", endless("causes"))
+    monkeypatch.setattr("ktui.tui.views.group_history.view.read_history", endless("history"))
     async with console(small()) as ui:
         ui.feed.cluster = SimpleNamespace(pool=None)
         await ui.app.dispatch.go(Location("group", "billing"))

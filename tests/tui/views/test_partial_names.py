@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from ktui._adapters.changes.topics.configs import ConfigOwner
-from ktui._adapters.client.requests.config_values import ConfigSource, ConfigValue
-from ktui._tui.application.command_line import completions
-from ktui._tui.views.topics.edit_config import EditConfigForm
+from ktui.adapters.changes.topics.configs import ConfigOwner
+from ktui.adapters.client.requests.config_values import ConfigSource, ConfigValue
+from ktui.tui.application.command_line import completions
+from ktui.tui.views.topics.edit_config import EditConfigForm
 from tests.tui.builders import kraft, topic
 from tests.tui.harness import console
 

@@ -4,12 +4,12 @@ from dataclasses import replace
 
 import pytest
 
-from ktui._adapters.cluster.model import NO_TOPICS_RETURNED, DiskSizes, LogDirUsage, ReadFailure
-from ktui._adapters.cluster.topics import TopicMap
-from ktui._tui.actions.selection import Selection
-from ktui._tui.resources.brokers import SelectedBroker
-from ktui._tui.text.verdict import NO_VISIBLE_TOPICS_MESSAGE
-from ktui._tui.views.partitions import rows
+from ktui.adapters.cluster.model import NO_TOPICS_RETURNED, DiskSizes, LogDirUsage, ReadFailure
+from ktui.adapters.cluster.topics import TopicMap
+from ktui.tui.actions.selection import Selection
+from ktui.tui.resources.brokers import SelectedBroker
+from ktui.tui.text.verdict import NO_VISIBLE_TOPICS_MESSAGE
+from ktui.tui.views.partitions import rows
 from tests.tui.builders import GIB, NOW, kraft, large, partition, small, topic, without_broker_2
 from tests.tui.harness import Console, console
 

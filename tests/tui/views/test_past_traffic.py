@@ -8,11 +8,11 @@ from typing import Any, Final
 
 import pytest
 
-from ktui._adapters.latency.model import BrokerLatency, LatencySnapshot
-from ktui._adapters.rates.keys import CLUSTER
-from ktui._past_rate import PastRate
-from ktui._tui.actions.page_stack import Location, ScreenName
-from ktui._tui.cells.rates import sparkline_samples
+from ktui.adapters.latency.model import BrokerLatency, LatencySnapshot
+from ktui.adapters.rates.keys import CLUSTER
+from ktui.past_rate import PastRate
+from ktui.tui.actions.page_stack import Location, ScreenName
+from ktui.tui.cells.rates import sparkline_samples
 from tests.adapters.rates.past.logs import FakeLogs
 from tests.tui.builders import NOW, kraft, topic
 from tests.tui.harness import console

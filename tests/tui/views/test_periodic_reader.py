@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import asyncio
 
-from ktui._adapters.client.connections.gate.activity import current_activity
-from ktui._tui.views.periodic_reader import PeriodicReader
+from ktui.adapters.client.connections.gate.activity import current_activity
+from ktui.tui.views.periodic_reader import PeriodicReader
 from tests.tui.builders import small
 from tests.tui.harness import console
 

@@ -4,12 +4,12 @@ from dataclasses import replace
 
 import pytest
 
-from ktui._adapters.cluster.model import BrokerState
-from ktui._adapters.cluster.topics import TopicMap
-from ktui._adapters.groups.model import LagStatus
-from ktui._tui.actions.page_stack import Location
-from ktui._tui.resources.brokers import SelectedBroker
-from ktui._tui.views.problems.view import ProblemsView
+from ktui.adapters.cluster.model import BrokerState
+from ktui.adapters.cluster.topics import TopicMap
+from ktui.adapters.groups.model import LagStatus
+from ktui.tui.actions.page_stack import Location
+from ktui.tui.resources.brokers import SelectedBroker
+from ktui.tui.views.problems.view import ProblemsView
 from tests.tui.builders import broker, kraft, large, partition, small, topic, without_broker_2
 from tests.tui.group_builders import detail, listed, part, view
 from tests.tui.harness import console

@@ -10,11 +10,11 @@ from typing import Any
 
 import pytest
 
-from ktui._adapters.acls.model import Quota
-from ktui._adapters.changes.executor import ChangeExecutor, ChangePaths
-from ktui._adapters.changes.waiting import WaitPolicy
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._tui.views.quotas import view as quotas_view
+from ktui.adapters.acls.model import Quota
+from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
+from ktui.adapters.changes.waiting import WaitPolicy
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.tui.views.quotas import view as quotas_view
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.in_memory_quotas import ALICE, InMemoryQuotas
 from tests.tui.builders import small

@@ -5,9 +5,9 @@ from pathlib import Path
 
 import pytest
 
-from ktui._adapters.cluster.events import BrokersChanged, ControllerChanged, SourceName, Stamp
-from ktui._adapters.cluster.model import Controller
-from ktui._adapters.recordings.documents import SourceHealth
+from ktui.adapters.cluster.events import BrokersChanged, ControllerChanged, SourceName, Stamp
+from ktui.adapters.cluster.model import Controller
+from ktui.adapters.recordings.documents import SourceHealth
 from tests.adapters.cluster.clusters import broker
 from tests.adapters.recordings.studio import Studio
 from tests.tui.harness import Console
@@ -122,8 +122,8 @@ async def test_config_tab_in_a_replay_says_that_topic_configs_are_not_recorded(p
 
 
 def _help(console: Console) -> list[str]:
-    from ktui._tui.views.help.view import help_lines
-    from ktui._widgets.text.cells import plain
+    from ktui.tui.views.help.view import help_lines
+    from ktui.widgets.text.cells import plain
 
     return [plain(line) for line in help_lines(console.app.dispatch.offered(), {}, is_replay=True)]
 

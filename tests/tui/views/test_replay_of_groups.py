@@ -7,8 +7,8 @@ from pathlib import Path
 
 import pytest
 
-from ktui._adapters.recordings.directories.locations import cluster_directory
-from ktui._adapters.recordings.directories.writer import RecordingDirectory, RecordingRetention
+from ktui.adapters.recordings.directories.locations import cluster_directory
+from ktui.adapters.recordings.directories.writer import RecordingDirectory, RecordingRetention
 from tests.adapters.cluster.histories import BEGAN
 from tests.adapters.recordings.derived.recorded_cluster import RecordedCluster, group, groups, incident
 from tests.tui.harness import Console, console

@@ -11,14 +11,14 @@ from typing import Any
 
 import pytest
 
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.cluster.topics import TopicMap
-from ktui._adapters.review.model import (
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.cluster.topics import TopicMap
+from ktui.adapters.review.model import (
     DAY_MS,
     EndOffsets,
 )
-from ktui._tui.actions.page_stack import Location
-from ktui._tui.views.review import view
+from ktui.tui.actions.page_stack import Location
+from ktui.tui.views.review import view
 from tests.tui.builders import small, topic
 from tests.tui.harness import Console, console
 from tests.tui.views.review_stubs import REVIEW, Reviewer

@@ -10,21 +10,21 @@ from unittest.mock import patch
 
 import pytest
 
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.cluster.model import HIDDEN_TOPICS, NO_ZOOKEEPER, ClusterSnapshot, ReadFailure
-from ktui._adapters.cluster.topics import TopicMap
-from ktui._adapters.common.errors import NoResponseError
-from ktui._adapters.problems.model import Problem, ProblemKind, ProblemSubject, Severity
-from ktui._adapters.problems.tracker import ProblemsSnapshot
-from ktui._adapters.safe_to_stop.model import NodeRole, ReasonKind, StopVerdict, UnsafeReason
-from ktui._adapters.safe_to_stop.rolling_restart import SETTLE_TIME_S
-from ktui._adapters.safe_to_stop.stop_check import MAX_CHECK_AGE_S
-from ktui._tui.actions.selection import Selection
-from ktui._tui.resources.brokers import SelectedBroker
-from ktui._tui.views.safe_to_stop import poller
-from ktui._tui.views.safe_to_stop.details import affected_partition_lines
-from ktui._tui.views.safe_to_stop.rows import summarize_stop_impact
-from ktui._widgets.text.cells import plain
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.cluster.model import HIDDEN_TOPICS, NO_ZOOKEEPER, ClusterSnapshot, ReadFailure
+from ktui.adapters.cluster.topics import TopicMap
+from ktui.adapters.common.errors import NoResponseError
+from ktui.adapters.problems.model import Problem, ProblemKind, ProblemSubject, Severity
+from ktui.adapters.problems.tracker import ProblemsSnapshot
+from ktui.adapters.safe_to_stop.model import NodeRole, ReasonKind, StopVerdict, UnsafeReason
+from ktui.adapters.safe_to_stop.rolling_restart import SETTLE_TIME_S
+from ktui.adapters.safe_to_stop.stop_check import MAX_CHECK_AGE_S
+from ktui.tui.actions.selection import Selection
+from ktui.tui.resources.brokers import SelectedBroker
+from ktui.tui.views.safe_to_stop import poller
+from ktui.tui.views.safe_to_stop.details import affected_partition_lines
+from ktui.tui.views.safe_to_stop.rows import summarize_stop_impact
+from ktui.widgets.text.cells import plain
 from tests.support import broker_faults
 from tests.tui.builders import NOW, broker, kraft, partition, small, topic, without_broker_2, zookeeper
 from tests.tui.harness import SMALL, Console, console

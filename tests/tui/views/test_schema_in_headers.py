@@ -4,14 +4,14 @@ from __future__ import annotations
 
 from uuid import UUID
 
-from ktui._adapters.records.decoding.decoder import Decoder
-from ktui._adapters.records.decoding.schemas import SchemaRegistry
-from ktui._compat.retired.exports import record_document
-from ktui._tui.cli.records import tail_text
-from ktui._tui.text.times import TimeFormatter
-from ktui._tui.views.tail.lines import TailLineFormatter
-from ktui._tui.views.tail.record_text import RecordDisplayOptions, record_lines
+from ktui.adapters.records.decoding.decoder import Decoder
+from ktui.adapters.records.decoding.schemas import SchemaRegistry
+from ktui.tui.cli.records import tail_text
+from ktui.tui.text.times import TimeFormatter
+from ktui.tui.views.tail.lines import TailLineFormatter
+from ktui.tui.views.tail.record_text import RecordDisplayOptions, record_lines
 from tests.adapters.records.decoding.stub_registry import CONFLUENT_8, StubRegistry
+from tests.support.leftovers.exports import record_document
 from tests.support.records import record
 
 GUID = UUID("89791762-2336-4186-9674-299b90a802e2")

@@ -5,11 +5,11 @@ from types import SimpleNamespace
 
 import pytest
 
-from ktui._adapters.changes.executor import ChangeExecutor, ChangePaths
-from ktui._adapters.changes.waiting import WaitPolicy
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.schemas.subject_cache import RETRY_INTERVAL_S
-from ktui._tui.views.schemas import view
+from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
+from ktui.adapters.changes.waiting import WaitPolicy
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.schemas.subject_cache import RETRY_INTERVAL_S
+from ktui.tui.views.schemas import view
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.records.decoding.stub_registry import StubRegistry
 from tests.adapters.schemas.stateful_registry import StatefulRegistry

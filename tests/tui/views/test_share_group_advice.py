@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from ktui._adapters.groups.causes.finding import BeyondEndEvidence, Finding, LagCause, StuckRecordEvidence
-from ktui._adapters.groups.model import GroupPartition, GroupType, LagStatus
-from ktui._tui.views.causes.explanations import explain_finding
-from ktui._tui.views.groups.notes import offset_warnings
-from ktui._widgets.text.cells import plain
+from ktui.adapters.groups.causes.finding import BeyondEndEvidence, Finding, LagCause, StuckRecordEvidence
+from ktui.adapters.groups.model import GroupPartition, GroupType, LagStatus
+from ktui.tui.views.causes.explanations import explain_finding
+from ktui.tui.views.groups.notes import offset_warnings
+from ktui.widgets.text.cells import plain
 
 
 def test_advice_for_a_stalled_share_group_points_to_its_lock_duration() -> None:

@@ -7,7 +7,7 @@ from dataclasses import replace
 
 import pytest
 
-from ktui._adapters.cluster.model import ClusterSnapshot, ReadFailure
+from ktui.adapters.cluster.model import ClusterSnapshot, ReadFailure
 from tests.tui.builders import NOW, kraft, partition, sizes, topic
 from tests.tui.harness import console
 

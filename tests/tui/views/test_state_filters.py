@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._tui.lists.state_names import state_completions
-from ktui._tui.subject import Kind
+from ktui.tui.lists.state_names import state_completions
+from ktui.tui.subject import Kind
 from tests.tui.builders import kraft, partition, small, topic
 from tests.tui.harness import console
 

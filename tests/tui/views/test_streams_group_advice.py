@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-from ktui._adapters.groups.causes.finding import Finding, LagCause, MissingSourceEvidence
-from ktui._adapters.groups.model import GroupDetail, GroupListing, GroupType
-from ktui._tui.views.causes.explanations import explain_finding
-from ktui._tui.views.groups.group_rows import summary_lines
-from ktui._widgets.text.cells import plain
+from ktui.adapters.groups.causes.finding import Finding, LagCause, MissingSourceEvidence
+from ktui.adapters.groups.model import GroupDetail, GroupListing, GroupType
+from ktui.tui.views.causes.explanations import explain_finding
+from ktui.tui.views.groups.group_rows import summary_lines
+from ktui.widgets.text.cells import plain
 
 
 def test_advice_for_a_missing_source_topic_says_to_export_offsets_before_deleting_the_group() -> None:

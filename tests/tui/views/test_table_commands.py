@@ -10,15 +10,15 @@ from pathlib import Path
 
 import pytest
 
-from ktui._adapters.client.requests.config_values import ConfigSource, ConfigValue
-from ktui._adapters.cluster.topics import TopicMap
-from ktui._adapters.common.secret import Secret
-from ktui._tui.exports.table_file import table_lines
-from ktui._tui.lists import ordering
-from ktui._tui.text import setting_rows
-from ktui._tui.views.connectors import page_rows
-from ktui._tui.views.last_write_times import LastWrites
-from ktui._widgets.tables.rows import TupleModel
+from ktui.adapters.client.requests.config_values import ConfigSource, ConfigValue
+from ktui.adapters.cluster.topics import TopicMap
+from ktui.adapters.common.secret import Secret
+from ktui.tui.exports.table_file import table_lines
+from ktui.tui.lists import ordering
+from ktui.tui.text import setting_rows
+from ktui.tui.views.connectors import page_rows
+from ktui.tui.views.last_write_times import LastWrites
+from ktui.widgets.tables.rows import TupleModel
 from tests.tui.builders import GIB, large, partition, small, topic, without_broker_2
 from tests.tui.group_builders import listed, view
 from tests.tui.harness import Console, console

@@ -1,7 +1,7 @@
 from __future__ import annotations
 
-from ktui._tui.views.table_screen import _without_drawing
-from ktui._widgets.text.cells import TextRun
+from ktui.tui.views.table_screen import _without_drawing
+from ktui.widgets.text.cells import TextRun
 
 
 def test_text_copied_from_a_cell_keeps_commas_but_omits_the_sparkline():

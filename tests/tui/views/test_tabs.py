@@ -6,15 +6,15 @@ import re
 
 import pytest
 
-from ktui._adapters.live.state_publisher import ClusterState
-from ktui._adapters.problems.model import Problem, ProblemKind, ProblemSubject, Severity
-from ktui._adapters.problems.tracker import ProblemsSnapshot
-from ktui._tui.actions.page_stack import Location
-from ktui._tui.actions.screens import NUMBERED, SCREEN_COMMANDS, SCREENS
-from ktui._tui.views.screen_menu import screen_menu_lines
-from ktui._tui.views.tabs import build_tabs, current_tab, tab_badges
-from ktui._widgets.bars.tab_bar import Tab, arrange
-from ktui._widgets.text.cells import TextRun, Tone, plain
+from ktui.adapters.live.state_publisher import ClusterState
+from ktui.adapters.problems.model import Problem, ProblemKind, ProblemSubject, Severity
+from ktui.adapters.problems.tracker import ProblemsSnapshot
+from ktui.tui.actions.page_stack import Location
+from ktui.tui.actions.screens import NUMBERED, SCREEN_COMMANDS, SCREENS
+from ktui.tui.views.screen_menu import screen_menu_lines
+from ktui.tui.views.tabs import build_tabs, current_tab, tab_badges
+from ktui.widgets.bars.tab_bar import Tab, arrange
+from ktui.widgets.text.cells import TextRun, Tone, plain
 from tests.tui.builders import small
 from tests.tui.harness import console
 

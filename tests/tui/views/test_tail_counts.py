@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-from ktui._adapters.records.filters.parser import parse_filter
-from ktui._adapters.records.tail_snapshot import PartitionPosition, TailCounts, TailSnapshot, TailState
-from ktui._adapters.records.tail_spec import TailSpec
-from ktui._adapters.records.tail_start import LastRecords
-from ktui._tui.views.tail.lines import counts_line, empty_list_message, state_remark
-from ktui._widgets.text.cells import plain
+from ktui.adapters.records.filters.parser import parse_filter
+from ktui.adapters.records.tail_snapshot import PartitionPosition, TailCounts, TailSnapshot, TailState
+from ktui.adapters.records.tail_spec import TailSpec
+from ktui.adapters.records.tail_start import LastRecords
+from ktui.tui.views.tail.lines import counts_line, empty_list_message, state_remark
+from ktui.widgets.text.cells import plain
 
 
 def words(counts: TailCounts) -> str:

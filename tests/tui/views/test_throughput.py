@@ -9,12 +9,12 @@ from typing import Any
 import pytest
 from textual.widget import Widget
 
-from ktui._adapters.cluster.model import NO_TOPICS_RETURNED, ReadFailure
-from ktui._adapters.rates.change_rule import TrafficChange
-from ktui._adapters.rates.keys import CLUSTER
-from ktui._adapters.rates.past.model import PastTraffic
-from ktui._lower_bound import LowerBound
-from ktui._tui.application import heartbeat as watchman
+from ktui.adapters.cluster.model import NO_TOPICS_RETURNED, ReadFailure
+from ktui.adapters.rates.change_rule import TrafficChange
+from ktui.adapters.rates.keys import CLUSTER
+from ktui.adapters.rates.past.model import PastTraffic
+from ktui.lower_bound import LowerBound
+from ktui.tui.application import heartbeat as watchman
 from tests.tui.builders import NOW, kraft, small
 from tests.tui.harness import Console, console
 from tests.tui.rate_builders import busy, rates
@@ -185,7 +185,7 @@ async def test_message_rates_stay_frozen_while_the_console_is_paused() -> None:
 
 
 async def test_help_shows_ktuis_own_request_rate() -> None:
-    from ktui._adapters.rates.meter import OwnTraffic
+    from ktui.adapters.rates.meter import OwnTraffic
 
     async with console(small(), size=WIDE) as ui:
         await ui.move(busy(own=OwnTraffic(3.0, 12_288.0)))

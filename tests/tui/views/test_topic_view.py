@@ -5,19 +5,19 @@ from typing import Any
 
 import pytest
 
-from ktui._adapters.changes.topics.configs import ConfigOwner
-from ktui._adapters.client.requests.config_values import ConfigSource
-from ktui._adapters.cluster.model import ReadFailure
-from ktui._adapters.cluster.topics import Topic
-from ktui._adapters.common.errors import NoResponseError
-from ktui._adapters.polling import topic_details, topic_producers
-from ktui._adapters.polling.topic_details import TopicDetails
-from ktui._adapters.polling.topic_producers import TopicProducers
-from ktui._tui.actions.page_stack import Location, ScreenName
-from ktui._tui.views.messages import Navigate
-from ktui._tui.views.topic import group_rows
-from ktui._tui.views.topic.tabs import TABS
-from ktui._tui.views.topics.edit_config import EditConfigForm
+from ktui.adapters.changes.topics.configs import ConfigOwner
+from ktui.adapters.client.requests.config_values import ConfigSource
+from ktui.adapters.cluster.model import ReadFailure
+from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.common.errors import NoResponseError
+from ktui.adapters.polling import topic_details, topic_producers
+from ktui.adapters.polling.topic_details import TopicDetails
+from ktui.adapters.polling.topic_producers import TopicProducers
+from ktui.tui.actions.page_stack import Location, ScreenName
+from ktui.tui.views.messages import Navigate
+from ktui.tui.views.topic import group_rows
+from ktui.tui.views.topic.tabs import TABS
+from ktui.tui.views.topics.edit_config import EditConfigForm
 from tests.tui import group_builders
 from tests.tui.builders import NOW, small, topic, without_broker_2
 from tests.tui.harness import console

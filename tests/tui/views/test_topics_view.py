@@ -7,12 +7,12 @@ from itertools import takewhile
 import pytest
 from textual import events
 
-from ktui._adapters.cluster.model import DiskSizes, ReadFailure
-from ktui._adapters.cluster.topics import TopicMap
-from ktui._adapters.groups.snapshot import GroupInterest
-from ktui._tui.lists.cached_order import RESORT_S
-from ktui._tui.text.formats import rate
-from ktui._widgets.text.cells import SELECTED_MARK
+from ktui.adapters.cluster.model import DiskSizes, ReadFailure
+from ktui.adapters.cluster.topics import TopicMap
+from ktui.adapters.groups.snapshot import GroupInterest
+from ktui.tui.lists.cached_order import RESORT_S
+from ktui.tui.text.formats import rate
+from ktui.widgets.text.cells import SELECTED_MARK
 from tests.support.production.catalogue import CLICKS, PUSH
 from tests.tui import production_builders
 from tests.tui.builders import GIB, NOW, kraft, large, partition, small, topic, without_broker_2

@@ -7,10 +7,10 @@ from dataclasses import replace
 
 import pytest
 
-from ktui._adapters.rates.change_rule import TrafficChange
-from ktui._adapters.rates.past.model import PastTraffic
-from ktui._adapters.rates.snapshot import RatesSnapshot
-from ktui._tui.text.traffic_changes import SHORT_MARK_WIDTH, TINY_MARK_WIDTH, change_mark
+from ktui.adapters.rates.change_rule import TrafficChange
+from ktui.adapters.rates.past.model import PastTraffic
+from ktui.adapters.rates.snapshot import RatesSnapshot
+from ktui.tui.text.traffic_changes import SHORT_MARK_WIDTH, TINY_MARK_WIDTH, change_mark
 from tests.adapters.rates.arrivals import watch
 from tests.tui.builders import NOW, kraft, topic
 from tests.tui.harness import console

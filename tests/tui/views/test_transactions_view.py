@@ -9,13 +9,13 @@ from pathlib import Path
 from types import SimpleNamespace
 from typing import Any
 
-from ktui._adapters.changes.executor import ChangeExecutor, ChangePaths
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.problems.model import Problem, ProblemKind, ProblemSubject, Severity
-from ktui._adapters.problems.tracker import ProblemsSnapshot
-from ktui._adapters.transactions.model import TransactionsSnapshot
-from ktui._adapters.transactions.poller import TransactionPoller
+from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.problems.model import Problem, ProblemKind, ProblemSubject, Severity
+from ktui.adapters.problems.tracker import ProblemsSnapshot
+from ktui.adapters.transactions.model import TransactionsSnapshot
+from ktui.adapters.transactions.poller import TransactionPoller
 from tests.adapters.changes.fake_admin import FakeAdmin, _FakePool
 from tests.adapters.changes.in_memory_transactions import InMemoryTransactions
 from tests.tui.builders import broker, kraft, topic

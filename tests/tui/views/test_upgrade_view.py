@@ -10,10 +10,10 @@ from unittest.mock import AsyncMock
 
 import pytest
 
-from ktui._adapters.changes.operations.finalize_upgrade import FinalizeUpgrade
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.common.errors import NoResponseError
-from ktui._tui.views.upgrades import view
+from ktui.adapters.changes.operations.finalize_upgrade import FinalizeUpgrade
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.errors import NoResponseError
+from ktui.tui.views.upgrades import view
 from tests.adapters.upgrades.builders import facts, node
 from tests.tui.builders import small
 from tests.tui.harness import Console, console

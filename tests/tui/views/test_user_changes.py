@@ -8,11 +8,11 @@ from typing import Any
 
 import pytest
 
-from ktui._adapters.acls.model import ScramUser
-from ktui._adapters.changes.executor import ChangeExecutor, ChangePaths
-from ktui._adapters.changes.waiting import WaitPolicy
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._tui.views.users import view as users_view
+from ktui.adapters.acls.model import ScramUser
+from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
+from ktui.adapters.changes.waiting import WaitPolicy
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.tui.views.users import view as users_view
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.in_memory_users import NEW, InMemoryUsers, with_users
 from tests.tui.builders import small

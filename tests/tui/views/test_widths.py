@@ -7,19 +7,19 @@ from typing import Final
 
 import pytest
 
-from ktui._tui.cells import rates
-from ktui._tui.views.brokers import rows as brokers
-from ktui._tui.views.events import rows as events
-from ktui._tui.views.groups import rows as groups
-from ktui._tui.views.partitions import rows as partitions
-from ktui._tui.views.problems import rows as problems
-from ktui._tui.views.quorum import rows as quorum
-from ktui._tui.views.topic import partition_rows as topic_partitions
-from ktui._tui.views.topics import rows as topics
-from ktui._widgets.tables.columns import lay_out
-from ktui._widgets.tables.table_lines import GUTTER
-from ktui._widgets.text.cells import ColumnSpec
-from ktui._widgets.text.fitting import text_width
+from ktui.tui.cells import rates
+from ktui.tui.views.brokers import rows as brokers
+from ktui.tui.views.events import rows as events
+from ktui.tui.views.groups import rows as groups
+from ktui.tui.views.partitions import rows as partitions
+from ktui.tui.views.problems import rows as problems
+from ktui.tui.views.quorum import rows as quorum
+from ktui.tui.views.topic import partition_rows as topic_partitions
+from ktui.tui.views.topics import rows as topics
+from ktui.widgets.tables.columns import lay_out
+from ktui.widgets.tables.table_lines import GUTTER
+from ktui.widgets.text.cells import ColumnSpec
+from ktui.widgets.text.fitting import text_width
 
 WIDTHS: Final = (80, 120, 200)
 SCROLLBAR: Final = 1

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from dataclasses import dataclass, field
 
-from ktui._adapters.common.errors import NoResponseError
-from ktui._adapters.upgrades.facts import UpgradeFacts
-from ktui._adapters.upgrades.findings import UpgradeReport
-from ktui._adapters.upgrades.levels import Release
+from ktui.adapters.common.errors import NoResponseError
+from ktui.adapters.upgrades.facts import UpgradeFacts
+from ktui.adapters.upgrades.findings import UpgradeReport
+from ktui.adapters.upgrades.levels import Release
 from tests.adapters.upgrades.builders import facts, node, report
 
 

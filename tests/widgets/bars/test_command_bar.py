@@ -2,7 +2,7 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._widgets.bars.command_bar import CommandBar
+from ktui.widgets.bars.command_bar import CommandBar
 from tests.widgets.doubles import COLUMNS, CountingTable, WidgetApp
 
 COMMANDS = ["topics", "topic", "brokers", "quorum"]

@@ -2,8 +2,8 @@ from __future__ import annotations
 
 from textual.events import Paste
 
-from ktui._widgets.bars.filter_bar import FilterBar
-from ktui._widgets.text.cells import line
+from ktui.widgets.bars.filter_bar import FilterBar
+from ktui.widgets.text.cells import line
 from tests.widgets.doubles import COLUMNS, LETTERS, CountingTable, Names, WidgetApp
 
 

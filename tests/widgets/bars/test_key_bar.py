@@ -2,8 +2,8 @@ from __future__ import annotations
 
 from textual.strip import Strip
 
-from ktui._widgets.bars.key_bar import KeyBar, arrange
-from ktui._widgets.text.cells import Tone, plain
+from ktui.widgets.bars.key_bar import KeyBar, arrange
+from ktui.widgets.text.cells import Tone, plain
 from tests.widgets.doubles import WidgetApp, shown_lines
 
 KEYS = (("1", "overview"), ("2", "brokers"), ("?", "help"))

@@ -3,10 +3,10 @@ from __future__ import annotations
 import pytest
 from textual.strip import Strip
 
-from ktui._widgets.bars.status_line import StatusLine
-from ktui._widgets.lines.segments import StatusSegment, arrange
-from ktui._widgets.text.cells import TextRun, Tone, line, plain
-from ktui._widgets.text.fitting import cell_width
+from ktui.widgets.bars.status_line import StatusLine
+from ktui.widgets.lines.segments import StatusSegment, arrange
+from ktui.widgets.text.cells import TextRun, Tone, line, plain
+from ktui.widgets.text.fitting import cell_width
 from tests.widgets.doubles import WidgetApp, shown_lines
 
 SEGMENTS = (

@@ -2,8 +2,8 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._widgets.bars.tab_bar import Tab, TabBar, arrange
-from ktui._widgets.text.cells import TextRun, Tone, plain
+from ktui.widgets.bars.tab_bar import Tab, TabBar, arrange
+from ktui.widgets.text.cells import TextRun, Tone, plain
 from tests.widgets.doubles import WidgetApp
 
 TABS = (

@@ -7,11 +7,11 @@ from typing import Final
 
 from textual.app import App, ComposeResult
 
-from ktui._widgets.charts.chart_axes import short_number
-from ktui._widgets.charts.sparklines import SparkShape, rate_cell, rate_column
-from ktui._widgets.tables.big_table import BigTable
-from ktui._widgets.tables.rows import Row, TupleModel
-from ktui._widgets.text.cells import ColumnSpec, TextRun
+from ktui.widgets.charts.chart_axes import short_number
+from ktui.widgets.charts.sparklines import SparkShape, rate_cell, rate_column
+from ktui.widgets.tables.big_table import BigTable
+from ktui.widgets.tables.rows import Row, TupleModel
+from ktui.widgets.text.cells import ColumnSpec, TextRun
 
 TOPICS: Final = 25
 RATES: Final = 2

@@ -5,14 +5,14 @@ from __future__ import annotations
 from dataclasses import replace
 from datetime import UTC
 
-from ktui._lower_bound import LowerBound
-from ktui._past_rate import PastEstimate, PastRate
-from ktui._widgets.charts.area_chart import AreaData, area_chart
-from ktui._widgets.charts.chart_axes import short_number
-from ktui._widgets.charts.marks import ChartEvent
-from ktui._widgets.charts.sparklines import Glyphs
-from ktui._widgets.text.cells import Tone, plain
-from ktui._widgets.text.fitting import cell_width
+from ktui.lower_bound import LowerBound
+from ktui.past_rate import PastEstimate, PastRate
+from ktui.widgets.charts.area_chart import AreaData, area_chart
+from ktui.widgets.charts.chart_axes import short_number
+from ktui.widgets.charts.marks import ChartEvent
+from ktui.widgets.charts.sparklines import Glyphs
+from ktui.widgets.text.cells import Tone, plain
+from ktui.widgets.text.fitting import cell_width
 
 END = 1_795_442_400.0
 

@@ -10,11 +10,11 @@ from xml.etree import ElementTree
 import pytest
 from textual.strip import Strip
 
-from ktui._widgets.charts import chart as chart_module
-from ktui._widgets.charts.chart import CELL_WIDTH, MARGIN, Chart
-from ktui._widgets.charts.chart_data import ChartData, ChartSeries
-from ktui._widgets.charts.chart_rendering import RenderedChart, render_chart
-from ktui._widgets.charts.sparklines import Glyphs
+from ktui.widgets.charts import chart as chart_module
+from ktui.widgets.charts.chart import CELL_WIDTH, MARGIN, Chart
+from ktui.widgets.charts.chart_data import ChartData, ChartSeries
+from ktui.widgets.charts.chart_rendering import RenderedChart, render_chart
+from ktui.widgets.charts.sparklines import Glyphs
 from tests.support.patience import PATIENCE_S
 from tests.widgets.doubles import WidgetApp, shown_lines
 

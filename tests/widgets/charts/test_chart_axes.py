@@ -5,7 +5,7 @@ from zoneinfo import ZoneInfo
 
 import pytest
 
-from ktui._widgets.charts.chart_axes import (
+from ktui.widgets.charts.chart_axes import (
     short_number,
     time_range_labels,
     time_ticks,

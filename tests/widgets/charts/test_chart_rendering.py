@@ -7,13 +7,13 @@ from math import nan
 
 import pytest
 
-from ktui._lower_bound import LowerBound
-from ktui._widgets.charts import plotting
-from ktui._widgets.charts.chart_data import ChartData, ChartSeries
-from ktui._widgets.charts.chart_rendering import RenderedChart, render_chart
-from ktui._widgets.charts.marks import ChartEvent
-from ktui._widgets.charts.sparklines import Glyphs
-from ktui._widgets.text.cells import Tone
+from ktui.lower_bound import LowerBound
+from ktui.widgets.charts import plotting
+from ktui.widgets.charts.chart_data import ChartData, ChartSeries
+from ktui.widgets.charts.chart_rendering import RenderedChart, render_chart
+from ktui.widgets.charts.marks import ChartEvent
+from ktui.widgets.charts.sparklines import Glyphs
+from ktui.widgets.text.cells import Tone
 from tests.widgets.chart_reading import BLOCKS, dots, read_axes
 
 START = datetime(2026, 3, 28, 14, 0, 5, tzinfo=UTC)

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._widgets.charts.marks import ChartEvent, EventMarker, place_labels
-from ktui._widgets.text.cells import Tone
+from ktui.widgets.charts.marks import ChartEvent, EventMarker, place_labels
+from ktui.widgets.text.cells import Tone
 
 
 @pytest.mark.parametrize(

@@ -4,9 +4,9 @@ import sys
 
 import pytest
 
-from ktui._widgets.charts.chart_axes import AxisTick
-from ktui._widgets.charts.plotting import DOCUMENTATION, AxesFrame, Curve, plot
-from ktui._widgets.text.cells import Tone
+from ktui.widgets.charts.chart_axes import AxisTick
+from ktui.widgets.charts.plotting import DOCUMENTATION, AxesFrame, Curve, plot
+from ktui.widgets.text.cells import Tone
 from tests.support.loaded_modules import REPORT, loaded_by
 
 FRAME = AxesFrame(
@@ -17,8 +17,8 @@ FRAME = AxesFrame(
 )
 DIAGONAL = Curve([[(0.0, 0.0), (10.0, 4.0)]])
 DRAW = """
-from ktui._widgets.charts.chart import Chart
-from ktui._widgets.charts.chart_data import ChartData, ChartSeries
+from ktui.widgets.charts.chart import Chart
+from ktui.widgets.charts.chart_data import ChartData, ChartSeries
 import sys
 assert "plotext" not in sys.modules
 print(Chart(ChartData("x", (ChartSeries("a", (1.0, 2.0), (1.0, 2.0)),))).export_text())

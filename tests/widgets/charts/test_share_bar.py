@@ -2,9 +2,9 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._widgets.charts.share_bar import share_bar
-from ktui._widgets.text.ascii_symbols import TABLE
-from ktui._widgets.text.cells import plain
+from ktui.widgets.charts.share_bar import share_bar
+from ktui.widgets.text.ascii_symbols import TABLE
+from ktui.widgets.text.cells import plain
 
 
 @pytest.mark.parametrize(

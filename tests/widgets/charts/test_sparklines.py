@@ -5,9 +5,9 @@ from math import inf, nan
 
 import pytest
 
-from ktui._lower_bound import LowerBound
-from ktui._past_rate import PastEstimate, PastRate
-from ktui._widgets.charts.sparklines import (
+from ktui.lower_bound import LowerBound
+from ktui.past_rate import PastEstimate, PastRate
+from ktui.widgets.charts.sparklines import (
     Aggregation,
     Glyphs,
     SparkShape,
@@ -17,10 +17,10 @@ from ktui._widgets.charts.sparklines import (
     rate_column,
     render_sparkline,
 )
-from ktui._widgets.tables.big_table import BigTable
-from ktui._widgets.tables.rows import Row, TupleModel
-from ktui._widgets.text.cells import ColumnSpec, TextRun, Tone
-from ktui._widgets.text.fitting import text_width
+from ktui.widgets.tables.big_table import BigTable
+from ktui.widgets.tables.rows import Row, TupleModel
+from ktui.widgets.text.cells import ColumnSpec, TextRun, Tone
+from ktui.widgets.text.fitting import text_width
 from tests.support.programs.terminal import ROOT, Terminal
 from tests.widgets.doubles import WidgetApp, shown_lines
 

@@ -3,11 +3,11 @@ from __future__ import annotations
 import pytest
 from textual.pilot import Pilot
 
-from ktui._widgets.forms.confirm import ConfirmName, Notice
-from ktui._widgets.forms.line_input import LineInput
-from ktui._widgets.forms.push_button import PushButton
-from ktui._widgets.lines.lines_panel import LinesPanel
-from ktui._widgets.text.cells import Line, Tone, line
+from ktui.widgets.forms.confirm import ConfirmName, Notice
+from ktui.widgets.forms.line_input import LineInput
+from ktui.widgets.forms.push_button import PushButton
+from ktui.widgets.lines.lines_panel import LinesPanel
+from ktui.widgets.text.cells import Line, Tone, line
 from tests.widgets.doubles import WidgetApp, shown_lines
 
 SIZE = (80, 24)

@@ -8,9 +8,9 @@ import pytest
 from textual.events import Paste
 from textual.pilot import Pilot
 
-from ktui._widgets.forms.form import FormOutcome, FormScreen
-from ktui._widgets.forms.form_fields import FieldKind, FieldRow, FieldSpec, basic_field_error
-from ktui._widgets.forms.push_button import PushButton
+from ktui.widgets.forms.form import FormOutcome, FormScreen
+from ktui.widgets.forms.form_fields import FieldKind, FieldRow, FieldSpec, basic_field_error
+from ktui.widgets.forms.push_button import PushButton
 from tests.widgets.doubles import WidgetApp, shown_lines
 
 SIZE = (80, 24)

@@ -2,8 +2,8 @@ from __future__ import annotations
 
 from textual.strip import Strip
 
-from ktui._widgets.lines.lines_panel import LinesPanel
-from ktui._widgets.text.cells import Line, TextRun, Tone, line
+from ktui.widgets.lines.lines_panel import LinesPanel
+from ktui.widgets.text.cells import Line, TextRun, Tone, line
 from tests.widgets.doubles import WidgetApp, shown_lines
 
 SIZE = (40, 10)

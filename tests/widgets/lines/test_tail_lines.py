@@ -10,8 +10,8 @@ from textual.geometry import Region
 from textual.pilot import Pilot
 from textual.strip import Strip
 
-from ktui._widgets.lines.tail_lines import GUTTER, TailLines
-from ktui._widgets.text.cells import Line, TextRun, Tone, line
+from ktui.widgets.lines.tail_lines import GUTTER, TailLines
+from ktui.widgets.text.cells import Line, TextRun, Tone, line
 from tests.widgets.doubles import shown_lines
 
 

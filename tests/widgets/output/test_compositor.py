@@ -12,7 +12,7 @@ from textual.geometry import Region
 from textual.screen import ModalScreen
 from textual.widgets import Static
 
-from ktui._widgets.output.flow_control import FlowControlledApp
+from ktui.widgets.output.flow_control import FlowControlledApp
 
 
 def random_box(dice: random.Random, text: str) -> Static:

@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from ktui._widgets.output.flow_control import FrameTracker
+from ktui.widgets.output.flow_control import FrameTracker
 from tests.support.programs.terminal import ROOT, Terminal
 from tests.widgets.counting_app import LAST
 

@@ -11,10 +11,10 @@ from textual.binding import Binding, BindingType
 from textual.command import CommandList
 from textual.pilot import Pilot
 
-from ktui._widgets.bars.filter_bar import FilterBar
-from ktui._widgets.forms.confirm import ConfirmName
-from ktui._widgets.forms.push_button import PushButton
-from ktui._widgets.output.ordered_keys import OrderedKeysApp
+from ktui.widgets.bars.filter_bar import FilterBar
+from ktui.widgets.forms.confirm import ConfirmName
+from ktui.widgets.forms.push_button import PushButton
+from ktui.widgets.output.ordered_keys import OrderedKeysApp
 from tests.support.patience import PATIENCE_S
 
 SLOW_S = 2.5

@@ -12,8 +12,8 @@ from textual._compositor import ChopsUpdate, LayoutUpdate
 from textual.geometry import Region, Size
 from textual.strip import Strip
 
-from ktui._widgets.output.cell_styles import PLAIN
-from ktui._widgets.output.screen_buffer import CellRow, ScreenBuffer
+from ktui.widgets.output.cell_styles import PLAIN
+from ktui.widgets.output.screen_buffer import CellRow, ScreenBuffer
 from tests.support.programs.emulator import Emulator
 
 SIZE = Size(40, 6)

@@ -5,9 +5,9 @@ from __future__ import annotations
 from textual.app import App, ComposeResult
 from textual.geometry import Region
 
-from ktui._widgets.panels.board import PanelBoard
-from ktui._widgets.panels.panel import Panel, PanelRow, PlacedPanel
-from ktui._widgets.text.cells import line
+from ktui.widgets.panels.board import PanelBoard
+from ktui.widgets.panels.panel import Panel, PanelRow, PlacedPanel
+from ktui.widgets.text.cells import line
 
 
 def panel(name: str, count: int, region: Region, *, is_boxed: bool = True) -> PlacedPanel:

@@ -2,7 +2,7 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._widgets.samples.gallery import Gallery
+from ktui.widgets.samples.gallery import Gallery
 
 
 @pytest.mark.thorough_except("ansi-dark")

@@ -4,9 +4,9 @@ import pytest
 from textual.events import MouseScrollDown
 from textual.pilot import Pilot
 
-from ktui._widgets.tables.big_table import BigTable
-from ktui._widgets.tables.rows import EMPTY_MODEL, Row, TupleModel
-from ktui._widgets.text.cells import ColumnSpec, TextRun, Tone
+from ktui.widgets.tables.big_table import BigTable
+from ktui.widgets.tables.rows import EMPTY_MODEL, Row, TupleModel
+from ktui.widgets.text.cells import ColumnSpec, TextRun, Tone
 from tests.widgets.doubles import (
     COLUMNS,
     LETTERS,

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._widgets.tables.rows import cells_in_order
-from ktui._widgets.text.cells import ColumnSpec, TextRun
+from ktui.widgets.tables.rows import cells_in_order
+from ktui.widgets.text.cells import ColumnSpec, TextRun
 
 COLUMNS = (ColumnSpec("name", "NAME", 10), ColumnSpec("size", "SIZE", 5))
 NAME, SIZE, BLANK = TextRun("orders"), TextRun("12G"), TextRun("")

@@ -4,8 +4,8 @@ from itertools import pairwise
 
 import pytest
 
-from ktui._widgets.tables.columns import GAP, lay_out
-from ktui._widgets.text.cells import ColumnSpec
+from ktui.widgets.tables.columns import GAP, lay_out
+from ktui.widgets.text.cells import ColumnSpec
 
 NAME = ColumnSpec("name", "NAME", 20, grow=True, min_width=10)
 RATE = ColumnSpec("rate", "RATE", 8, rank=1)

@@ -7,12 +7,12 @@ from unittest.mock import Mock
 
 import pytest
 
-from ktui._widgets.tables import table_painter
-from ktui._widgets.tables.names import NameList
-from ktui._widgets.tables.rows import Row, TupleModel
-from ktui._widgets.tables.table_lines import MARK_SIGN, row_runs
-from ktui._widgets.text.cells import Align, Cell, ColumnSpec, TextRun, Tone
-from ktui._widgets.text.painting import build_strip
+from ktui.widgets.tables import table_painter
+from ktui.widgets.tables.names import NameList
+from ktui.widgets.tables.rows import Row, TupleModel
+from ktui.widgets.tables.table_lines import MARK_SIGN, row_runs
+from ktui.widgets.text.cells import Align, Cell, ColumnSpec, TextRun, Tone
+from ktui.widgets.text.painting import build_strip
 from tests.widgets.doubles import LETTERS, Names, TableApp
 
 WORDS = (

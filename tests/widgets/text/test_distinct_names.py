@@ -4,8 +4,8 @@ import random
 
 import pytest
 
-from ktui._widgets.text.distinct_names import cut_distinct
-from ktui._widgets.text.fitting import cut, cut_middle, cut_start, text_width
+from ktui.widgets.text.distinct_names import cut_distinct
+from ktui.widgets.text.fitting import cut, cut_middle, cut_start, text_width
 
 
 def test_truncation_keeps_the_distinguishing_part_of_similar_names() -> None:

@@ -2,8 +2,8 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._widgets.text.cells import Align, TextRun, Tone, line, plain
-from ktui._widgets.text.fitting import (
+from ktui.widgets.text.cells import Align, TextRun, Tone, line, plain
+from ktui.widgets.text.fitting import (
     cell_width,
     cut,
     cut_line,

@@ -6,10 +6,10 @@ from itertools import product, takewhile
 
 import pytest
 
-from ktui._widgets.text.fitting import text_width
-from ktui._widgets.text.labels import KNOWN_NAMES, Labels
-from ktui._widgets.text.name_index import NameIndex
-from ktui._widgets.text.names_in_text import fit_text, label_name
+from ktui.widgets.text.fitting import text_width
+from ktui.widgets.text.labels import KNOWN_NAMES, Labels
+from ktui.widgets.text.name_index import NameIndex
+from ktui.widgets.text.names_in_text import fit_text, label_name
 from tests.support.naming import LONG_NAMINGS, Naming
 from tests.support.production.catalogue import TELEMETRY, TOPICS
 

@@ -5,7 +5,7 @@ from math import copysign, dist
 
 import pytest
 
-from ktui._widgets.text.tones import SERIES_COLOURS
+from ktui.widgets.text.tones import SERIES_COLOURS
 
 Three = tuple[float, float, float]
 VISION_TYPES: dict[str, tuple[Three, Three, Three]] = {

@@ -7,13 +7,13 @@ from typing import Any, Final, TypeVar
 
 import click
 
-from ktui._adapters.acls.model import CLUSTER_NAME, ResourceKind
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._tui.cli.changes.change_command import ChangeCommand
-from ktui._tui.cli.csv_output import csv_option
-from ktui._tui.cli.exits import run_command
-from ktui._tui.cli.help_pages import CommandGroup
-from ktui._tui.cli.options import connection_options, require_address
+from ktui.adapters.acls.model import CLUSTER_NAME, ResourceKind
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.tui.cli.changes.change_command import ChangeCommand
+from ktui.tui.cli.csv_output import csv_option
+from ktui.tui.cli.exits import run_command
+from ktui.tui.cli.help_pages import CommandGroup
+from ktui.tui.cli.options import connection_options, require_address
 
 R = TypeVar("R")
 ONE_RESOURCE_MESSAGE: Final = (
@@ -83,7 +83,7 @@ def list_acls(
 
     Filter by principal or resource to see only the ACLs that apply to it, including prefixed and wildcard ACLs.
     """
-    from ktui._tui.cli.acls.reading import list_acls
+    from ktui.tui.cli.acls.reading import list_acls
 
     resource = pop_resource(given)
     require_address(target)
@@ -101,7 +101,7 @@ def check(target: ConnectionConfig, principal: str, *, host: str | None, as_json
 
     Shows which ACL decides each operation. Write PRINCIPAL with its type, e.g. User:alice.
     """
-    from ktui._tui.cli.acls.reading import check_access
+    from ktui.tui.cli.acls.reading import check_access
 
     resource = pop_resource(given)
     if resource is None:

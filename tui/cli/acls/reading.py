@@ -4,21 +4,21 @@ from __future__ import annotations
 
 from typing import Any, Final
 
-from ktui._adapters.acls.evaluate import AccessVerdict, evaluate_all_operations
-from ktui._adapters.acls.hosts import cluster_supports_cidr
-from ktui._adapters.acls.indirect_grants import indirect_grants
-from ktui._adapters.acls.model import AclEntry, ResourceKind
-from ktui._adapters.acls.queries import fetch_acls
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.live.oneshot import open_cluster
-from ktui._adapters.polling.scope import BROKERS
-from ktui._tui.cli.csv_output import print_csv
-from ktui._tui.cli.exits import ExitCode
-from ktui._tui.cli.printing import print_json, print_lines, print_text
-from ktui._tui.cli.text_table import screen_table_lines, table_lines
-from ktui._tui.text.access import access_label
-from ktui._tui.text.sanitise import safe
-from ktui._tui.views.acls import rows as acl_rows
+from ktui.adapters.acls.evaluate import AccessVerdict, evaluate_all_operations
+from ktui.adapters.acls.hosts import cluster_supports_cidr
+from ktui.adapters.acls.indirect_grants import indirect_grants
+from ktui.adapters.acls.model import AclEntry, ResourceKind
+from ktui.adapters.acls.queries import fetch_acls
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.live.oneshot import open_cluster
+from ktui.adapters.polling.scope import BROKERS
+from ktui.tui.cli.csv_output import print_csv
+from ktui.tui.cli.exits import ExitCode
+from ktui.tui.cli.printing import print_json, print_lines, print_text
+from ktui.tui.cli.text_table import screen_table_lines, table_lines
+from ktui.tui.text.access import access_label
+from ktui.tui.text.sanitise import safe
+from ktui.tui.views.acls import rows as acl_rows
 
 Resource = tuple[ResourceKind, str]
 _CSV_COLUMNS: Final = ("principal", "permission", "operation", "kind", "name", "pattern", "host")

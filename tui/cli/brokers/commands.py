@@ -4,15 +4,15 @@ from __future__ import annotations
 
 import click
 
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._tui.cli.changes.change_command import ChangeCommand
-from ktui._tui.cli.csv_output import csv_option, require_one_format
-from ktui._tui.cli.exits import run_command
-from ktui._tui.cli.help_pages import CommandGroup
-from ktui._tui.cli.metrics_option import metrics_option, with_metrics
-from ktui._tui.cli.options import connection_options, require_address
-from ktui._tui.cli.param_types import Seconds
-from ktui._tui.cli.repeated_options import StrictCommand
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.tui.cli.changes.change_command import ChangeCommand
+from ktui.tui.cli.csv_output import csv_option, require_one_format
+from ktui.tui.cli.exits import run_command
+from ktui.tui.cli.help_pages import CommandGroup
+from ktui.tui.cli.metrics_option import metrics_option, with_metrics
+from ktui.tui.cli.options import connection_options, require_address
+from ktui.tui.cli.param_types import Seconds
+from ktui.tui.cli.repeated_options import StrictCommand
 
 
 @click.group(cls=CommandGroup)
@@ -30,7 +30,7 @@ def _list_brokers(target: ConnectionConfig, *, as_json: bool, as_csv: bool) -> N
     Includes brokers that are down but have replicas, and exits 0 even then. For a health check, use 'ktui status'.
     For KRaft controllers, use 'ktui quorum describe'.
     """
-    from ktui._tui.cli.brokers.listing import list_brokers
+    from ktui.tui.cli.brokers.listing import list_brokers
 
     require_address(target)
     run_command(lambda: list_brokers(target, as_json=as_json, as_csv=as_csv))
@@ -42,7 +42,7 @@ def _list_brokers(target: ConnectionConfig, *, as_json: bool, as_csv: bool) -> N
 @connection_options
 def _describe_brokers(target: ConnectionConfig, ids: tuple[int, ...], *, as_json: bool) -> None:
     """Show a broker's state, replicas and log directories."""
-    from ktui._tui.cli.brokers.listing import describe_brokers
+    from ktui.tui.cli.brokers.listing import describe_brokers
 
     require_address(target)
     run_command(lambda: describe_brokers(target, ids, as_json=as_json))
@@ -128,7 +128,7 @@ def check_safe_to_stop(
 
     Alias: ktui broker may-stop
     """
-    from ktui._tui.cli.brokers.safe_to_stop import check_safe_to_stop
+    from ktui.tui.cli.brokers.safe_to_stop import check_safe_to_stop
 
     require_address(target)
     run_command(
@@ -163,7 +163,7 @@ def why(
 
     Exits 1 if a broker is slow, or else 2 if a broker could not be measured.
     """
-    from ktui._tui.cli.brokers.why import diagnose_brokers
+    from ktui.tui.cli.brokers.why import diagnose_brokers
 
     target = with_metrics(require_address(target), broker_metrics)
     run_command(lambda: diagnose_brokers(target, broker_id, duration_s=duration_s, as_json=as_json))

@@ -5,29 +5,29 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import Final
 
-from ktui._adapters.client.connections.blocking.policy import Role
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.cluster.model import Broker, BrokerState, ClusterSnapshot, LogDirUsage
-from ktui._adapters.cluster.problems.node_states import broker_health
-from ktui._adapters.cluster.stale_sizes import total_replica_bytes
-from ktui._adapters.common.suggestions import suggest
-from ktui._adapters.live.oneshot import open_cluster
-from ktui._adapters.live.problem_detector import ProblemDetector
-from ktui._adapters.polling.scope import WHOLE_CLUSTER
-from ktui._adapters.problems.model import Problem
-from ktui._tui.cli.cluster.status_json import Json, fault_documents, status_document
-from ktui._tui.cli.colour import colourise, supports_colour
-from ktui._tui.cli.csv_output import print_csv
-from ktui._tui.cli.exits import ExitCode, print_error
-from ktui._tui.cli.printing import print_json, print_lines, print_text
-from ktui._tui.cli.text_table import table_lines
-from ktui._tui.cli.topics.snapshot import print_caveats
-from ktui._tui.text.formats import UNKNOWN, number, percent, size, size_with_unit
-from ktui._tui.text.labels import CORDONED_LABEL
-from ktui._tui.text.node_states import broker_label
-from ktui._tui.text.sanitise import safe
-from ktui._tui.views.brokers.rows import broker_address, is_controller, total_disk_space
-from ktui._widgets.text.cells import TextRun, Tone
+from ktui.adapters.client.connections.blocking.policy import Role
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.cluster.model import Broker, BrokerState, ClusterSnapshot, LogDirUsage
+from ktui.adapters.cluster.problems.node_states import broker_health
+from ktui.adapters.cluster.stale_sizes import total_replica_bytes
+from ktui.adapters.common.suggestions import suggest
+from ktui.adapters.live.oneshot import open_cluster
+from ktui.adapters.live.problem_detector import ProblemDetector
+from ktui.adapters.polling.scope import WHOLE_CLUSTER
+from ktui.adapters.problems.model import Problem
+from ktui.tui.cli.cluster.status_json import Json, fault_documents, status_document
+from ktui.tui.cli.colour import colourise, supports_colour
+from ktui.tui.cli.csv_output import print_csv
+from ktui.tui.cli.exits import ExitCode, print_error
+from ktui.tui.cli.printing import print_json, print_lines, print_text
+from ktui.tui.cli.text_table import table_lines
+from ktui.tui.cli.topics.snapshot import print_caveats
+from ktui.tui.text.formats import UNKNOWN, number, percent, size, size_with_unit
+from ktui.tui.text.labels import CORDONED_LABEL
+from ktui.tui.text.node_states import broker_label
+from ktui.tui.text.sanitise import safe
+from ktui.tui.views.brokers.rows import broker_address, is_controller, total_disk_space
+from ktui.widgets.text.cells import TextRun, Tone
 
 _CSV_COLUMNS: Final = (
     "id", "host", "port", "rack", "state", "health", "displayed_state", "controller", "cordoned", "version",

@@ -7,21 +7,21 @@ from typing import Any
 
 import click
 
-from ktui._adapters.changes.loggers import read_loggers
-from ktui._adapters.changes.operations.set_log_level import SetLogLevel, SetLogLevelOperation
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.common.request_errors import kafka_error
-from ktui._adapters.live.oneshot import open_cluster
-from ktui._adapters.polling.scope import BROKERS
-from ktui._tui.cli.change_report import current_report
-from ktui._tui.cli.changes.change_command import parse_field_values
-from ktui._tui.cli.changes.run_change import execute_change
-from ktui._tui.cli.csv_output import print_csv
-from ktui._tui.cli.exits import ExitCode, print_error, print_note, run_command
-from ktui._tui.cli.printing import print_change_result, print_json, print_lines
-from ktui._tui.cli.text_table import table_lines
-from ktui._tui.text.sanitise import safe
+from ktui.adapters.changes.loggers import read_loggers
+from ktui.adapters.changes.operations.set_log_level import SetLogLevel, SetLogLevelOperation
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.common.request_errors import kafka_error
+from ktui.adapters.live.oneshot import open_cluster
+from ktui.adapters.polling.scope import BROKERS
+from ktui.tui.cli.change_report import current_report
+from ktui.tui.cli.changes.change_command import parse_field_values
+from ktui.tui.cli.changes.run_change import execute_change
+from ktui.tui.cli.csv_output import print_csv
+from ktui.tui.cli.exits import ExitCode, print_error, print_note, run_command
+from ktui.tui.cli.printing import print_change_result, print_json, print_lines
+from ktui.tui.cli.text_table import table_lines
+from ktui.tui.text.sanitise import safe
 
 
 def handle_log_level(target: ConnectionConfig, given: dict[str, Any]) -> None:

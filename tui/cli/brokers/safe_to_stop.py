@@ -9,9 +9,9 @@ import time
 from collections.abc import Collection, Sequence
 from typing import Final
 
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.cluster.model import MIN_ISR, ClusterSnapshot, Mode
-from ktui._adapters.common.errors import (
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.cluster.model import MIN_ISR, ClusterSnapshot, Mode
+from ktui.adapters.common.errors import (
     AdapterError,
     AllAddressesFailedError,
     ConfigError,
@@ -20,19 +20,19 @@ from ktui._adapters.common.errors import (
     NotSupportedError,
     RequestError,
 )
-from ktui._adapters.common.formats import ids
-from ktui._adapters.live.advice import with_advice
-from ktui._adapters.live.oneshot import OpenCluster, open_cluster, require_topics
-from ktui._adapters.safe_to_stop.judge import node_ids, with_blocks
-from ktui._adapters.safe_to_stop.model import MissingEvidence, StopAnswer, StopAssessment
-from ktui._adapters.safe_to_stop.preconditions import unverified_blocks
-from ktui._adapters.safe_to_stop.probes import StopProbes
-from ktui._adapters.safe_to_stop.stop_check import StopCheck
-from ktui._tui.cli.brokers.safe_to_stop_text import verdict_lines, verdicts_document, waiting_reason
-from ktui._tui.cli.exits import ExitCode, print_error, print_note
-from ktui._tui.cli.printing import print_json, print_read_failures, print_text
-from ktui._tui.text.sanitise import safe
-from ktui._tui.text.stop_reasons import describe_blocker
+from ktui.adapters.common.formats import ids
+from ktui.adapters.live.advice import with_advice
+from ktui.adapters.live.oneshot import OpenCluster, open_cluster, require_topics
+from ktui.adapters.safe_to_stop.judge import node_ids, with_blocks
+from ktui.adapters.safe_to_stop.model import MissingEvidence, StopAnswer, StopAssessment
+from ktui.adapters.safe_to_stop.preconditions import unverified_blocks
+from ktui.adapters.safe_to_stop.probes import StopProbes
+from ktui.adapters.safe_to_stop.stop_check import StopCheck
+from ktui.tui.cli.brokers.safe_to_stop_text import verdict_lines, verdicts_document, waiting_reason
+from ktui.tui.cli.exits import ExitCode, print_error, print_note
+from ktui.tui.cli.printing import print_json, print_read_failures, print_text
+from ktui.tui.text.sanitise import safe
+from ktui.tui.text.stop_reasons import describe_blocker
 
 _EXIT_CODES: Final = {
     StopAnswer.YES: ExitCode.DONE,

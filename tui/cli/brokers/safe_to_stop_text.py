@@ -7,12 +7,12 @@ from dataclasses import replace
 from itertools import islice
 from typing import Any, Final
 
-from ktui._adapters.common.formats import and_more
-from ktui._adapters.safe_to_stop.judge import combine_verdicts
-from ktui._adapters.safe_to_stop.model import NodeRole, StopAssessment, StopVerdict, UnsafeReason
-from ktui._tui.text.sanitise import safe
-from ktui._tui.text.stop_reasons import describe_stop_reason, format_nodes, unverified_list
-from ktui._tui.text.stop_warnings import outage_label
+from ktui.adapters.common.formats import and_more
+from ktui.adapters.safe_to_stop.judge import combine_verdicts
+from ktui.adapters.safe_to_stop.model import NodeRole, StopAssessment, StopVerdict, UnsafeReason
+from ktui.tui.text.sanitise import safe
+from ktui.tui.text.stop_reasons import describe_stop_reason, format_nodes, unverified_list
+from ktui.tui.text.stop_warnings import outage_label
 
 MAX_PARTITIONS_SHOWN: Final = 20
 _NOUNS: Final = {

@@ -6,17 +6,17 @@ import sys
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any, Final
 
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.latency.model import Activity, BrokerLatency
-from ktui._adapters.latency.oneshot import measure_latency
-from ktui._adapters.live.oneshot import open_cluster
-from ktui._tui.cli.exits import ExitCode, print_note
-from ktui._tui.cli.printing import print_json, print_text
-from ktui._tui.cli.progress_line import ProgressLine
-from ktui._tui.cli.text_table import table_lines
-from ktui._tui.text import latency as text
-from ktui._tui.text.formats import age, ids
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.latency.model import Activity, BrokerLatency
+from ktui.adapters.latency.oneshot import measure_latency
+from ktui.adapters.live.oneshot import open_cluster
+from ktui.tui.cli.exits import ExitCode, print_note
+from ktui.tui.cli.printing import print_json, print_text
+from ktui.tui.cli.progress_line import ProgressLine
+from ktui.tui.cli.text_table import table_lines
+from ktui.tui.text import latency as text
+from ktui.tui.text.formats import age, ids
 
 _NOTABLE_WAIT_S: Final = 5.0
 

@@ -11,18 +11,18 @@ from typing import TYPE_CHECKING, Any, ClassVar, Final
 
 import click
 
-from ktui._adapters.common.errors import ConfigError
-from ktui._tui.cli.context_keys import CHANGE_JSON, VALIDATE_ONLY
-from ktui._tui.cli.exits import print_note, run_command
-from ktui._tui.cli.help_pages import command_path
-from ktui._tui.cli.options import connection_options, dry_run_option, require_address
-from ktui._tui.cli.repeated_options import StrictCommand
+from ktui.adapters.common.errors import ConfigError
+from ktui.tui.cli.context_keys import CHANGE_JSON, VALIDATE_ONLY
+from ktui.tui.cli.exits import print_note, run_command
+from ktui.tui.cli.help_pages import command_path
+from ktui.tui.cli.options import connection_options, dry_run_option, require_address
+from ktui.tui.cli.repeated_options import StrictCommand
 
 if TYPE_CHECKING:
-    from ktui._adapters.changes.operation import Operation
-    from ktui._adapters.client.connections.config import ConnectionConfig
-    from ktui._adapters.common.secret import Secret
-    from ktui._adapters.parsing.fields import AnyField, Field
+    from ktui.adapters.changes.operation import Operation
+    from ktui.adapters.client.connections.config import ConnectionConfig
+    from ktui.adapters.common.secret import Secret
+    from ktui.adapters.parsing.fields import AnyField, Field
 
 CONFIRMED: Final = "confirmed"
 _PREFERRED_FLAGS: Final = {("moves", "--move"): "--assignment", ("keys", "--limit"): "--quota"}
@@ -57,7 +57,7 @@ class ChangeCommand(StrictCommand):
     ) -> None:
         """Create a command for the named operation, with `text` as its help.
 
-        `runs` names a custom handler as `module.function` below `ktui._tui.cli`, for commands that do more than
+        `runs` names a custom handler as `module.function` below `ktui.tui.cli`, for commands that do more than
         apply the change. `in_place_of` maps a field to the parameters that replace its generated ones.
         `besides` lists additional parameters.
         """
@@ -68,7 +68,7 @@ class ChangeCommand(StrictCommand):
     def get_params(self, ctx: click.Context) -> list[click.Parameter]:
         """Return the parameters, loading the operation and generating them on first use."""
         if self.callback is None:
-            from ktui._adapters.changes.registry import OPERATIONS_BY_NAME
+            from ktui.adapters.changes.registry import OPERATIONS_BY_NAME
 
             operation = OPERATIONS_BY_NAME[self._operation]
             self.callback = connection_options(lambda target, **given: self.run(operation, target, given))
@@ -96,10 +96,10 @@ class ChangeCommand(StrictCommand):
         require_address(target)
         if self._handler_path:
             module, _, name = self._handler_path.rpartition(".")
-            getattr(import_module(f"ktui._tui.cli.{module}"), name)(target, given)
+            getattr(import_module(f"ktui.tui.cli.{module}"), name)(target, given)
             return
-        from ktui._adapters.changes.registry import operation_for
-        from ktui._tui.cli.changes.run_change import change_cluster
+        from ktui.adapters.changes.registry import operation_for
+        from ktui.tui.cli.changes.run_change import change_cluster
 
         confirmed, validate_only = given.pop(CONFIRMED, None), given.pop(VALIDATE_ONLY, False)
         change = operation.build_change(parse_field_values(operation, given))
@@ -128,7 +128,7 @@ class ChangeCommand(StrictCommand):
 
 def _cli_fields(operation: Operation[Any]) -> Iterator[Field]:
     """Yield the operation's fields that appear on the command line, expanding each group of alternatives."""
-    from ktui._adapters.parsing.fields import OneOf
+    from ktui.adapters.parsing.fields import OneOf
 
     for field in operation.fields:
         if isinstance(field, OneOf):
@@ -194,7 +194,7 @@ def parse_field_values(operation: Operation[Any], given: Mapping[str, Any]) -> d
     """Parse the options into the operation's field values, as a form parses its input. Raises UsageError if any
     is invalid.
     """
-    from ktui._adapters.parsing.fields import FieldError, FieldTimeContext, OneOf, parse_field_value
+    from ktui.adapters.parsing.fields import FieldError, FieldTimeContext, OneOf, parse_field_value
 
     now = FieldTimeContext(lambda: round(time.time() * 1000))
     values: dict[str, Any] = {}
@@ -227,7 +227,7 @@ def _reject_empty_values(operation: Operation[Any], given: Mapping[str, Any]) ->
 
     Otherwise an empty shell variable would be ignored, and the command could change more than was intended.
     """
-    from ktui._adapters.parsing.fields import FieldError
+    from ktui.adapters.parsing.fields import FieldError
 
     for field in _cli_fields(operation):
         value = given.get(field.name)
@@ -250,7 +250,7 @@ def _display_name(field: AnyField) -> str:
 
 def _exactly_one_message(alternatives: tuple[Field, ...]) -> str:
     """Return the usage error that asks for exactly one of the alternative options."""
-    from ktui._tui.cli.guesses.errors import example
+    from ktui.tui.cli.guesses.errors import example
 
     *others, last = (_option_flags(field)[0] for field in alternatives)
     context = click.get_current_context(silent=True)
@@ -292,7 +292,7 @@ def obtain_secret(field: Field, given: Mapping[str, Any]) -> Secret:
 
 def _warn_about_whitespace(field: Field, secret: Secret) -> Secret:
     """Print a note if the secret has whitespace that is probably accidental, and return it unchanged."""
-    from ktui._adapters.common.password_hints import describe_stray_whitespace
+    from ktui.adapters.common.password_hints import describe_stray_whitespace
 
     if problem := describe_stray_whitespace(secret):
         print_note(
@@ -303,8 +303,8 @@ def _warn_about_whitespace(field: Field, secret: Secret) -> Secret:
 
 def _read_secret(field: Field, source: str, value: str) -> Secret:
     """Read a secret from one source: a file, a command or a prompt."""
-    from ktui._tui.profiles.secret_sources import read_secret
-    from ktui._tui.profiles.table import ConfigTable
+    from ktui.tui.profiles.secret_sources import read_secret
+    from ktui.tui.profiles.table import ConfigTable
 
     class OptionTable(ConfigTable):
         """A config table whose errors name the command-line option that supplied the secret."""

@@ -6,11 +6,11 @@ import sys
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 
-from ktui._adapters.changes.executor import ChangeExecutor
-from ktui._adapters.changes.plan import ChangeOutcome, ChangePlan, ChangeProgress, ChangeStage
-from ktui._tui.cli.exits import print_error
-from ktui._tui.cli.progress_line import ProgressLine
-from ktui._tui.text.sanitise import safe
+from ktui.adapters.changes.executor import ChangeExecutor
+from ktui.adapters.changes.plan import ChangeOutcome, ChangePlan, ChangeProgress, ChangeStage
+from ktui.tui.cli.exits import print_error
+from ktui.tui.cli.progress_line import ProgressLine
+from ktui.tui.text.sanitise import safe
 
 
 @contextmanager

@@ -5,13 +5,13 @@ from __future__ import annotations
 import shutil
 from collections.abc import Iterable
 
-from ktui._adapters.changes.plan import ChangePlan
-from ktui._tui.cli.colour import colourise, supports_colour
-from ktui._tui.cli.printing import print_text
-from ktui._tui.text.disk_chart import concentration_lines, disk_chart
-from ktui._tui.tty.charset import Charset, detect_charset
-from ktui._widgets.text.ascii_symbols import TABLE
-from ktui._widgets.text.cells import Line
+from ktui.adapters.changes.plan import ChangePlan
+from ktui.tui.cli.colour import colourise, supports_colour
+from ktui.tui.cli.printing import print_text
+from ktui.tui.text.disk_chart import concentration_lines, disk_chart
+from ktui.tui.tty.charset import Charset, detect_charset
+from ktui.widgets.text.ascii_symbols import TABLE
+from ktui.widgets.text.cells import Line
 
 
 def print_disk_chart(plan: ChangePlan) -> None:

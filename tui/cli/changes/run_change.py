@@ -8,28 +8,28 @@ from collections.abc import Callable, Sequence
 from functools import partial
 from typing import TYPE_CHECKING
 
-from ktui._adapters.changes.change import Change, ConfirmKind, SubjectKind
-from ktui._adapters.changes.dry_run import NO_VALIDATION, ONE_PARTITION, validate_if_possible
-from ktui._adapters.changes.guard import GuardName
-from ktui._adapters.changes.optional_reads import optional_reads_timeout
-from ktui._adapters.changes.outdated_plans import as_reviewed
-from ktui._adapters.changes.plan import ChangeOutcome, ChangePlan, ChangeProgress, ChangeStage, OutcomeState
-from ktui._adapters.changes.registry import operation_for
-from ktui._adapters.changes.topic_spec import CreateTopic
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.common import daemon_thread
-from ktui._adapters.common.errors import GuardError, RequestError
-from ktui._adapters.live.oneshot import OpenCluster, open_cluster
-from ktui._tui.cli.change_report import current_report
-from ktui._tui.cli.changes.drawing import print_disk_chart
-from ktui._tui.cli.exits import ExitCode, print_error
-from ktui._tui.cli.fitting.facts import fit_facts
-from ktui._tui.cli.fitting.width import fit_text
-from ktui._tui.cli.printing import print_change_result, print_text
-from ktui._tui.text.sanitise import safe
+from ktui.adapters.changes.change import Change, ConfirmKind, SubjectKind
+from ktui.adapters.changes.dry_run import NO_VALIDATION, ONE_PARTITION, validate_if_possible
+from ktui.adapters.changes.guard import GuardName
+from ktui.adapters.changes.optional_reads import optional_reads_timeout
+from ktui.adapters.changes.outdated_plans import as_reviewed
+from ktui.adapters.changes.plan import ChangeOutcome, ChangePlan, ChangeProgress, ChangeStage, OutcomeState
+from ktui.adapters.changes.registry import operation_for
+from ktui.adapters.changes.topic_spec import CreateTopic
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common import daemon_thread
+from ktui.adapters.common.errors import GuardError, RequestError
+from ktui.adapters.live.oneshot import OpenCluster, open_cluster
+from ktui.tui.cli.change_report import current_report
+from ktui.tui.cli.changes.drawing import print_disk_chart
+from ktui.tui.cli.exits import ExitCode, print_error
+from ktui.tui.cli.fitting.facts import fit_facts
+from ktui.tui.cli.fitting.width import fit_text
+from ktui.tui.cli.printing import print_change_result, print_text
+from ktui.tui.text.sanitise import safe
 
 if TYPE_CHECKING:
-    from ktui._adapters.changes.executor import ChangeExecutor
+    from ktui.adapters.changes.executor import ChangeExecutor
 
 _DRY_RUN_NOTE = "note: nothing was changed, because this is a dry run."
 _SUCCESS_STATES = frozenset({OutcomeState.DONE, OutcomeState.STARTED})
@@ -64,9 +64,9 @@ async def change_cluster(
 
 async def _note_differences(cluster: OpenCluster, change: CreateTopic, error: RequestError) -> None:
     """Print how the topic differs from the request, if the error says that it exists."""
-    from ktui._adapters.changes.operations.create_topic import is_existing_topic_error
-    from ktui._adapters.changes.reassignments.moving_topic import read_reassignments
-    from ktui._adapters.changes.topics.differences import find_differences
+    from ktui.adapters.changes.operations.create_topic import is_existing_topic_error
+    from ktui.adapters.changes.reassignments.moving_topic import read_reassignments
+    from ktui.adapters.changes.topics.differences import find_differences
 
     if not is_existing_topic_error(error):
         return

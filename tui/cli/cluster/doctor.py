@@ -13,21 +13,21 @@ from typing import Any, Final
 
 import click
 
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.common.errors import AdapterError, ConfigError, WrongClusterError, ZooKeeperConnectError
-from ktui._adapters.common.formats import counted
-from ktui._adapters.common.text_files import read_text
-from ktui._adapters.live.advice import zookeeper_advice
-from ktui._tui.cli.colour import supports_colour
-from ktui._tui.cli.connection_notes import print_missing_address_note
-from ktui._tui.cli.exits import ExitCode, print_error, run_command
-from ktui._tui.cli.help_pages import CliCommand
-from ktui._tui.cli.log import default_log_path
-from ktui._tui.cli.options import connection_options, has_address
-from ktui._tui.cli.printing import print_text
-from ktui._tui.profiles.config import config_path, read_config
-from ktui._tui.profiles.redaction import redact_config
-from ktui._tui.profiles.url_logins import redact_url_logins
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.errors import AdapterError, ConfigError, WrongClusterError, ZooKeeperConnectError
+from ktui.adapters.common.formats import counted
+from ktui.adapters.common.text_files import read_text
+from ktui.adapters.live.advice import zookeeper_advice
+from ktui.tui.cli.colour import supports_colour
+from ktui.tui.cli.connection_notes import print_missing_address_note
+from ktui.tui.cli.exits import ExitCode, print_error, run_command
+from ktui.tui.cli.help_pages import CliCommand
+from ktui.tui.cli.log import default_log_path
+from ktui.tui.cli.options import connection_options, has_address
+from ktui.tui.cli.printing import print_text
+from ktui.tui.profiles.config import config_path, read_config
+from ktui.tui.profiles.redaction import redact_config
+from ktui.tui.profiles.url_logins import redact_url_logins
 
 MAX_BUNDLE_LOG_BYTES: Final = 200_000
 """The maximum number of bytes from the end of the log to include in a bundle."""
@@ -42,7 +42,7 @@ class _DoctorCommand(CliCommand):
         try:
             return super().invoke(ctx)
         except AdapterError as error:
-            from ktui._tui.cli.cluster.doctor_text import installation_lines
+            from ktui.tui.cli.cluster.doctor_text import installation_lines
 
             _bundle_failure(ctx.params["bundle"], list(installation_lines()), error)
             raise
@@ -76,8 +76,8 @@ def doctor(target: ConnectionConfig, *, bundle: Path | None, retry_zookeeper: bo
 
 async def _run_doctor(target: ConnectionConfig, bundle: Path | None, *, retry_zookeeper: bool) -> int:
     """Run all checks, print the results, write the bundle if requested, and return the exit code."""
-    from ktui._tui.cli.cluster.doctor_text import guard_lines, installation_lines
-    from ktui._tui.cli.property_report import property_lines
+    from ktui.tui.cli.cluster.doctor_text import guard_lines, installation_lines
+    from ktui.tui.cli.property_report import property_lines
 
     printed: list[str] = []
 
@@ -134,10 +134,10 @@ async def _check_zookeeper(
     A target without brokers gets those registered in ZooKeeper. Raises `WrongClusterError` if the cluster ID is not
     the expected one.
     """
-    from ktui._adapters.zookeeper.cluster_lookup import look_up_cluster
-    from ktui._adapters.zookeeper.connection.ensemble import parse_ensemble
-    from ktui._adapters.zookeeper.connection.server_status import read_server_statuses
-    from ktui._adapters.zookeeper.connection.zk_config import load_target_zk_config
+    from ktui.adapters.zookeeper.cluster_lookup import look_up_cluster
+    from ktui.adapters.zookeeper.connection.ensemble import parse_ensemble
+    from ktui.adapters.zookeeper.connection.server_status import read_server_statuses
+    from ktui.adapters.zookeeper.connection.zk_config import load_target_zk_config
 
     ensemble = parse_ensemble(connect_string, "--zookeeper")
     config = load_target_zk_config(target)
@@ -172,12 +172,12 @@ async def _check_brokers(
     """Check the broker connections, the permissions and the internal topics, print the findings and return the
     exit code.
     """
-    from ktui._adapters.client.connections.guarded_profiles import recognize
-    from ktui._adapters.live.diagnostics import ClusterPermissionsCheck, diagnose_cluster
-    from ktui._tui.cli.cluster.doctor_profile import mapping_lines
-    from ktui._tui.cli.cluster.doctor_text import finding_lines
-    from ktui._tui.cli.cluster.doctor_topics import check_topics
-    from ktui._tui.cli.guarded_clusters import with_known_profiles
+    from ktui.adapters.client.connections.guarded_profiles import recognize
+    from ktui.adapters.live.diagnostics import ClusterPermissionsCheck, diagnose_cluster
+    from ktui.tui.cli.cluster.doctor_profile import mapping_lines
+    from ktui.tui.cli.cluster.doctor_text import finding_lines
+    from ktui.tui.cli.cluster.doctor_topics import check_topics
+    from ktui.tui.cli.guarded_clusters import with_known_profiles
 
     findings = []
     async for finding in diagnose_cluster(target, cluster_id):
@@ -199,7 +199,7 @@ def _report_withheld(cluster_id: str, emit: LinePrinter, *, retry: bool) -> None
     """Print the brokers from which requests that need ZooKeeper are withheld. With `retry`, allow those
     requests again.
     """
-    from ktui._adapters.client.connections.blocking.guard import (
+    from ktui.adapters.client.connections.blocking.guard import (
         allow_retry,
         format_brokers,
         unanswered_brokers,

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from typing import Final
 
-from ktui._adapters.client.connections.blocking.policy import Reach, how_to_end_wait
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.client.connections.pool import BrokerPool
-from ktui._adapters.common.errors import AdapterError
-from ktui._adapters.live.config_readers import ConfigReaders
+from ktui.adapters.client.connections.blocking.policy import Reach, how_to_end_wait
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.live.config_readers import ConfigReaders
 
 _LABEL: Final = "  zookeeper "
 _INDENT: Final = " " * len(_LABEL)

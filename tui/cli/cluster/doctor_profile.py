@@ -8,13 +8,13 @@ from itertools import count
 from pathlib import Path
 from typing import Final
 
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.common.address_advice import VIA_ADVICE
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.errors import ConnectStep, FailureKind
-from ktui._adapters.live.diagnostics import ConnectionCheck, DiagnosticResult
-from ktui._tui.profiles.config import config_path
-from ktui._tui.text.sanitise import safe
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.address_advice import VIA_ADVICE
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import ConnectStep, FailureKind
+from ktui.adapters.live.diagnostics import ConnectionCheck, DiagnosticResult
+from ktui.tui.profiles.config import config_path
+from ktui.tui.text.sanitise import safe
 
 _FIRST_LOCAL_PORT: Final = 19090
 _NEW_PROFILE: Final = "forwarded"

@@ -14,29 +14,29 @@ from pathlib import Path
 from typing import Final
 
 from ktui import __version__
-from ktui._adapters.acls.model import ResourceKind
-from ktui._adapters.authentication.certificate_validity import CertificateValidity
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.client.wrong_addresses import WRONG_ADDRESS_ADVICE
-from ktui._adapters.cluster.model import Mode
-from ktui._adapters.common.errors import AdapterError, ConnectStep
-from ktui._adapters.common.formats import counted
-from ktui._adapters.live.advice import connection_advice, controller_advice
-from ktui._adapters.live.diagnostics import (
+from ktui.adapters.acls.model import ResourceKind
+from ktui.adapters.authentication.certificate_validity import CertificateValidity
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.wrong_addresses import WRONG_ADDRESS_ADVICE
+from ktui.adapters.cluster.model import Mode
+from ktui.adapters.common.errors import AdapterError, ConnectStep
+from ktui.adapters.common.formats import counted
+from ktui.adapters.live.advice import connection_advice, controller_advice
+from ktui.adapters.live.diagnostics import (
     CONTROLLER,
     ClientCertificateCheck,
     ConnectionCheck,
     DiagnosticResult,
 )
-from ktui._tui.actions.permissions import MONITORING_PERMISSIONS, READ_ACCESS
-from ktui._tui.cli.cluster.doctor_profile import needs_mapping
-from ktui._tui.cli.colour import colourise
-from ktui._tui.cli.log import default_log_path
-from ktui._tui.profiles.config import config_path, read_config
-from ktui._tui.profiles.topic_patterns import regex_pattern_hint
-from ktui._tui.text.labels import MODE_LABELS, release_label
-from ktui._tui.text.sanitise import safe
-from ktui._widgets.text.cells import Tone
+from ktui.tui.actions.permissions import MONITORING_PERMISSIONS, READ_ACCESS
+from ktui.tui.cli.cluster.doctor_profile import needs_mapping
+from ktui.tui.cli.colour import colourise
+from ktui.tui.cli.log import default_log_path
+from ktui.tui.profiles.config import config_path, read_config
+from ktui.tui.profiles.topic_patterns import regex_pattern_hint
+from ktui.tui.text.labels import MODE_LABELS, release_label
+from ktui.tui.text.sanitise import safe
+from ktui.widgets.text.cells import Tone
 
 LIBRARIES: Final = ("textual", "aiokafka", "kazoo", "kio", "cramjam", "plotext")
 EXTRAS: Final = {

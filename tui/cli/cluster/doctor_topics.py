@@ -7,25 +7,25 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from functools import partial
 
-from ktui._adapters.client.client import KafkaClient
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.client.connections.pool import BrokerPool
-from ktui._adapters.client.requests.cluster_id import verified_pool
-from ktui._adapters.client.requests.describe_cluster import describe_cluster
-from ktui._adapters.client.requests.internal_topics import uncreatable_message, uncreatable_topics
-from ktui._adapters.client.requests.metadata.decoder import MetadataDecoder, run_steps
-from ktui._adapters.client.requests.metadata.request import fetch_metadata
-from ktui._adapters.cluster.partitions import partitions
-from ktui._adapters.cluster.topic_names import OFFSETS_TOPIC
-from ktui._adapters.common.errors import AdapterError
-from ktui._adapters.common.formats import and_more, counted
-from ktui._adapters.common.topic_patterns import matches, matches_as_regex
-from ktui._tui.cli.cluster.doctor_ensemble import discovered_ensemble_lines
-from ktui._tui.cli.colour import colourise, supports_colour
-from ktui._tui.cli.exits import ExitCode
-from ktui._tui.text.sanitise import safe
-from ktui._widgets.text.cells import Tone
+from ktui.adapters.client.client import KafkaClient
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.requests.cluster_id import verified_pool
+from ktui.adapters.client.requests.describe_cluster import describe_cluster
+from ktui.adapters.client.requests.internal_topics import uncreatable_message, uncreatable_topics
+from ktui.adapters.client.requests.metadata.decoder import MetadataDecoder, run_steps
+from ktui.adapters.client.requests.metadata.request import fetch_metadata
+from ktui.adapters.cluster.partitions import partitions
+from ktui.adapters.cluster.topic_names import OFFSETS_TOPIC
+from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.common.formats import and_more, counted
+from ktui.adapters.common.topic_patterns import matches, matches_as_regex
+from ktui.tui.cli.cluster.doctor_ensemble import discovered_ensemble_lines
+from ktui.tui.cli.colour import colourise, supports_colour
+from ktui.tui.cli.exits import ExitCode
+from ktui.tui.text.sanitise import safe
+from ktui.widgets.text.cells import Tone
 
 
 async def check_topics(target: ConnectionConfig, tell: Callable[[str], None]) -> ExitCode:

@@ -8,14 +8,14 @@ from collections.abc import Iterator
 from itertools import islice
 from typing import Final, Protocol
 
-from ktui._adapters.parsing.timestamps import iso_utc
-from ktui._adapters.timeline.entries import EntryBatch, TimelineEntry
-from ktui._adapters.timeline.event_group import EventGroup
-from ktui._adapters.timeline.timeline import Timeline
-from ktui._tui.cli.colour import colourise, supports_colour
-from ktui._tui.exports.event_json import entry_line
-from ktui._tui.text.events import OBSERVED, event_group_tone, summarize_event_group
-from ktui._widgets.text.cells import Tone
+from ktui.adapters.parsing.timestamps import iso_utc
+from ktui.adapters.timeline.entries import EntryBatch, TimelineEntry
+from ktui.adapters.timeline.event_group import EventGroup
+from ktui.adapters.timeline.timeline import Timeline
+from ktui.tui.cli.colour import colourise, supports_colour
+from ktui.tui.exports.event_json import entry_line
+from ktui.tui.text.events import OBSERVED, event_group_tone, summarize_event_group
+from ktui.widgets.text.cells import Tone
 
 MAX_LINES_PER_WRITE: Final = 1_000
 QUIET_PERIOD_S: Final = 0.5

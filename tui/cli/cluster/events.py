@@ -6,13 +6,13 @@ import asyncio
 
 import click
 
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.common.formats import counted
-from ktui._tui.cli.connect_option import connect_option, with_connect
-from ktui._tui.cli.exits import print_error, run_command
-from ktui._tui.cli.help_pages import CliCommand
-from ktui._tui.cli.options import connection_options, require_address
-from ktui._tui.cli.output import AsyncStdout
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.formats import counted
+from ktui.tui.cli.connect_option import connect_option, with_connect
+from ktui.tui.cli.exits import print_error, run_command
+from ktui.tui.cli.help_pages import CliCommand
+from ktui.tui.cli.options import connection_options, require_address
+from ktui.tui.cli.output import AsyncStdout
 
 
 @click.command(cls=CliCommand)
@@ -33,9 +33,9 @@ def events(target: ConnectionConfig, *, connect: str | None, as_json: bool) -> N
 
 async def _stream_events(target: ConnectionConfig, *, as_json: bool) -> int:
     """Print cluster events until the command is interrupted or standard output is closed."""
-    from ktui._adapters.client.connections.blocking.policy import Role
-    from ktui._adapters.live.oneshot import open_cluster
-    from ktui._tui.cli.cluster.event_lines import GroupedEventPrinter, JsonEventPrinter
+    from ktui.adapters.client.connections.blocking.policy import Role
+    from ktui.adapters.live.oneshot import open_cluster
+    from ktui.tui.cli.cluster.event_lines import GroupedEventPrinter, JsonEventPrinter
 
     async with open_cluster(
         target, with_settings=True, with_connectors=True, follows_replacement=True, role=Role.STATUS

@@ -4,14 +4,14 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
 
-from ktui._adapters.cluster.partitions import Partition
-from ktui._adapters.cluster.problems.stalls import Stalls
-from ktui._adapters.cluster.topics import Topic
-from ktui._tui.cli.cluster.status_json import ClassifiedPartition
-from ktui._tui.cli.text_table import table_lines
-from ktui._tui.text.formats import UNKNOWN, number
-from ktui._tui.text.partition_states import partition_state_text
-from ktui._tui.text.sanitise import safe
+from ktui.adapters.cluster.partitions import Partition
+from ktui.adapters.cluster.problems.stalls import Stalls
+from ktui.adapters.cluster.topics import Topic
+from ktui.tui.cli.cluster.status_json import ClassifiedPartition
+from ktui.tui.cli.text_table import table_lines
+from ktui.tui.text.formats import UNKNOWN, number
+from ktui.tui.text.partition_states import partition_state_text
+from ktui.tui.text.sanitise import safe
 
 TITLES = ("TOPIC", "PARTITION", "LEADER", "REPLICAS", "ISR", "MIN ISR", "STATE")
 NUMBER_TITLES = ("PARTITION", "LEADER", "MIN ISR")

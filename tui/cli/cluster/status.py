@@ -13,20 +13,20 @@ from typing import TYPE_CHECKING, Any, Final
 
 import click
 
-from ktui._adapters.live.advice import with_advice
-from ktui._tui.cli.cluster.status_check import StatusReport, check_status
-from ktui._tui.cli.connect_option import connect_option, with_connect
-from ktui._tui.cli.exits import ExitCode, print_error, run_command
-from ktui._tui.cli.help_pages import CliCommand
-from ktui._tui.cli.options import connection_options, require_address
-from ktui._tui.cli.output import has_reader
-from ktui._tui.cli.param_types import Seconds
-from ktui._tui.cli.printing import print_text
+from ktui.adapters.live.advice import with_advice
+from ktui.tui.cli.cluster.status_check import StatusReport, check_status
+from ktui.tui.cli.connect_option import connect_option, with_connect
+from ktui.tui.cli.exits import ExitCode, print_error, run_command
+from ktui.tui.cli.help_pages import CliCommand
+from ktui.tui.cli.options import connection_options, require_address
+from ktui.tui.cli.output import has_reader
+from ktui.tui.cli.param_types import Seconds
+from ktui.tui.cli.printing import print_text
 
 if TYPE_CHECKING:
-    from ktui._adapters.client.connections.config import ConnectionConfig
-    from ktui._adapters.cluster.model import ClusterSnapshot
-    from ktui._tui.cli.cluster.status_connectors import ConnectorTimesCache
+    from ktui.adapters.client.connections.config import ConnectionConfig
+    from ktui.adapters.cluster.model import ClusterSnapshot
+    from ktui.tui.cli.cluster.status_connectors import ConnectorTimesCache
 
 MAX_JSON_PROBLEMS: Final = 1_000
 MAX_TEXT_PROBLEMS: Final = 20
@@ -43,7 +43,7 @@ def _handle_all_profiles(command: Callable[..., None]) -> Callable[..., None]:
     def dispatch(*, all_profiles: bool, **given: Any) -> None:
         """Check all profiles if `--all-profiles` is set, or else run the wrapped command."""
         if all_profiles:
-            from ktui._tui.cli.cluster.status_all import run_all_profiles
+            from ktui.tui.cli.cluster.status_all import run_all_profiles
 
             run_all_profiles(given)
         command(**given)
@@ -122,7 +122,7 @@ def print_status(
     kafka_connect: str | None = None,
 ) -> int:
     """Print the status of the cluster at these addresses as text, and return the exit code of `ktui status`."""
-    from ktui._tui.cli.console import target_from_addresses
+    from ktui.tui.cli.console import target_from_addresses
 
     target = with_connect(
         target_from_addresses(bootstrap_servers, bootstrap_controllers, zookeeper), kafka_connect
@@ -140,13 +140,13 @@ async def _run_status(
     is_strict: bool = False,
 ) -> int:
     """Check the cluster and print its status, once or every `watch_s` seconds, and return the exit code."""
-    from ktui._adapters.polling.head_start import prefetch_metadata
+    from ktui.adapters.polling.head_start import prefetch_metadata
 
     ahead = await prefetch_metadata(target)
-    from ktui._adapters.client.connections.blocking.policy import Role
-    from ktui._adapters.live.oneshot import open_cluster
-    from ktui._adapters.live.problem_detector import ProblemDetector
-    from ktui._adapters.polling.scope import LIVE, WHOLE_CLUSTER
+    from ktui.adapters.client.connections.blocking.policy import Role
+    from ktui.adapters.live.oneshot import open_cluster
+    from ktui.adapters.live.problem_detector import ProblemDetector
+    from ktui.adapters.polling.scope import LIVE, WHOLE_CLUSTER
 
     watch = ProblemDetector()
     watch.limits = target.limits
@@ -176,7 +176,7 @@ async def _run_status(
 
 def _unchecked_areas(snapshot: ClusterSnapshot, *, zookeeper: bool, **checked: bool) -> Sequence[str]:
     """Return the areas that were not checked, because they were not requested or the brokers do not report them."""
-    from ktui._adapters.cluster.model import Mode
+    from ktui.adapters.cluster.model import Mode
 
     checked["disks"] = bool(snapshot.sizes.directories)
     # Checking ZooKeeper through a broker would block one of the broker's threads during an outage.
@@ -194,12 +194,12 @@ def _print_report(
     limit: int | None,
 ) -> None:
     """Print a status report as text or JSON."""
-    from ktui._adapters.client.connections.cluster_options import options_with_zookeeper
-    from ktui._adapters.common.suggestions import naming_cluster
-    from ktui._tui.cli.cluster.status_json import status_document
-    from ktui._tui.cli.cluster.status_problems import problem_list_lines, problems_document
-    from ktui._tui.cli.cluster.status_text import status_lines
-    from ktui._tui.cli.printing import print_json
+    from ktui.adapters.client.connections.cluster_options import options_with_zookeeper
+    from ktui.adapters.common.suggestions import naming_cluster
+    from ktui.tui.cli.cluster.status_json import status_document
+    from ktui.tui.cli.cluster.status_problems import problem_list_lines, problems_document
+    from ktui.tui.cli.cluster.status_text import status_lines
+    from ktui.tui.cli.printing import print_json
 
     snapshot, connectors, problems = report.snapshot, report.connectors, report.wrong
     if as_json:

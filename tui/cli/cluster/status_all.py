@@ -15,44 +15,44 @@ from typing import Any, Final, NoReturn
 
 import click
 
-from ktui._adapters.client.connections.blocking.policy import Role
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.cluster.problems.node_states import count_brokers_up
-from ktui._adapters.common import daemon_thread
-from ktui._adapters.common.errors import AdapterError, ConfigError, FailureKind, PromptRequiredError
-from ktui._adapters.common.formats import counted
-from ktui._adapters.common.open_files import OPEN_FILES_ADVICE, TOO_MANY_OPEN_FILES, raise_open_file_limit
-from ktui._adapters.common.suggestions import naming_cluster
-from ktui._adapters.live.advice import with_advice
-from ktui._adapters.live.oneshot import OpenCluster, open_cluster
-from ktui._adapters.live.problem_detector import ProblemDetector
-from ktui._adapters.polling.scope import LIVE, WHOLE_CLUSTER
-from ktui._adapters.problems.model import Problem, Severity
-from ktui._adapters.watch.day import HealthState, read_health_history
-from ktui._tui.cli.cluster.status_check import StatusReport, check_status, unreachable_listeners, worst_code
-from ktui._tui.cli.cluster.status_connectors import ConnectorTimesCache
-from ktui._tui.cli.cluster.status_json import controller_document, partition_counts
-from ktui._tui.cli.cluster.status_problems import problem_duration
-from ktui._tui.cli.colour import supports_colour
-from ktui._tui.cli.connection_notes import print_connection_notes
-from ktui._tui.cli.exits import ExitCode, run_command
-from ktui._tui.cli.log import start_log
-from ktui._tui.cli.output import has_reader
-from ktui._tui.cli.printing import print_json, print_text
-from ktui._tui.cli.target import NO_ADDRESS, NO_CLUSTER_OPTIONS, is_on_command_line
-from ktui._tui.cli.text_table import table_lines
-from ktui._tui.clusters.summary import NEEDS_LOGIN, state_began_at
-from ktui._tui.problems.descriptions import SEVERITY_TONE, describe_effect, problem_title, shell_step
-from ktui._tui.problems.document import problem_document
-from ktui._tui.problems.verdict import format_unknown_areas
-from ktui._tui.profiles.config import read_config
-from ktui._tui.profiles.connection import unattended_connection_config
-from ktui._tui.profiles.profile import Profile
-from ktui._tui.text.formats import UNKNOWN, number
-from ktui._tui.text.sanitise import safe
-from ktui._widgets.text.cells import Tone
+from ktui.adapters.client.connections.blocking.policy import Role
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.cluster.problems.node_states import count_brokers_up
+from ktui.adapters.common import daemon_thread
+from ktui.adapters.common.errors import AdapterError, ConfigError, FailureKind, PromptRequiredError
+from ktui.adapters.common.formats import counted
+from ktui.adapters.common.open_files import OPEN_FILES_ADVICE, TOO_MANY_OPEN_FILES, raise_open_file_limit
+from ktui.adapters.common.suggestions import naming_cluster
+from ktui.adapters.live.advice import with_advice
+from ktui.adapters.live.oneshot import OpenCluster, open_cluster
+from ktui.adapters.live.problem_detector import ProblemDetector
+from ktui.adapters.polling.scope import LIVE, WHOLE_CLUSTER
+from ktui.adapters.problems.model import Problem, Severity
+from ktui.adapters.watch.day import HealthState, read_health_history
+from ktui.tui.cli.cluster.status_check import StatusReport, check_status, unreachable_listeners, worst_code
+from ktui.tui.cli.cluster.status_connectors import ConnectorTimesCache
+from ktui.tui.cli.cluster.status_json import controller_document, partition_counts
+from ktui.tui.cli.cluster.status_problems import problem_duration
+from ktui.tui.cli.colour import supports_colour
+from ktui.tui.cli.connection_notes import print_connection_notes
+from ktui.tui.cli.exits import ExitCode, run_command
+from ktui.tui.cli.log import start_log
+from ktui.tui.cli.output import has_reader
+from ktui.tui.cli.printing import print_json, print_text
+from ktui.tui.cli.target import NO_ADDRESS, NO_CLUSTER_OPTIONS, is_on_command_line
+from ktui.tui.cli.text_table import table_lines
+from ktui.tui.clusters.summary import NEEDS_LOGIN, state_began_at
+from ktui.tui.problems.descriptions import SEVERITY_TONE, describe_effect, problem_title, shell_step
+from ktui.tui.problems.document import problem_document
+from ktui.tui.problems.verdict import format_unknown_areas
+from ktui.tui.profiles.config import read_config
+from ktui.tui.profiles.connection import unattended_connection_config
+from ktui.tui.profiles.profile import Profile
+from ktui.tui.text.formats import UNKNOWN, number
+from ktui.tui.text.sanitise import safe
+from ktui.widgets.text.cells import Tone
 
-log = logging.getLogger("ktui.tui.cli.cluster.status_all")
+log = logging.getLogger(__name__)
 
 _SINGLE_CLUSTER_OPTIONS: Final = (*NO_ADDRESS, *NO_CLUSTER_OPTIONS, "profile", "connect")
 _TITLES: Final = (

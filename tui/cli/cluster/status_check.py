@@ -7,17 +7,17 @@ import time
 from collections.abc import Collection
 from typing import TYPE_CHECKING, NamedTuple
 
-from ktui._tui.cli.exits import ExitCode
+from ktui.tui.cli.exits import ExitCode
 
 if TYPE_CHECKING:
-    from ktui._adapters.client.connections.config import ConnectionConfig
-    from ktui._adapters.cluster.model import ClusterSnapshot
-    from ktui._adapters.groups.snapshot import GroupsSnapshot
-    from ktui._adapters.live.oneshot import OpenCluster
-    from ktui._adapters.live.problem_detector import ProblemDetector
-    from ktui._adapters.problems.model import Problem
-    from ktui._adapters.problems.tracker import ProblemsSnapshot
-    from ktui._tui.cli.cluster.status_connectors import ConnectorReport, ConnectorTimesCache
+    from ktui.adapters.client.connections.config import ConnectionConfig
+    from ktui.adapters.cluster.model import ClusterSnapshot
+    from ktui.adapters.groups.snapshot import GroupsSnapshot
+    from ktui.adapters.live.oneshot import OpenCluster
+    from ktui.adapters.live.problem_detector import ProblemDetector
+    from ktui.adapters.problems.model import Problem
+    from ktui.adapters.problems.tracker import ProblemsSnapshot
+    from ktui.tui.cli.cluster.status_connectors import ConnectorReport, ConnectorTimesCache
 
 
 class StatusReport(NamedTuple):
@@ -53,8 +53,8 @@ async def check_status(
     `watch` and `dated` carry state from one check to the next. Raises the same errors as
     `OpenCluster.snapshot`.
     """
-    from ktui._adapters.connectors.model import CONNECT_NOT_CONFIGURED
-    from ktui._adapters.groups.snapshot import EMPTY_GROUPS
+    from ktui.adapters.connectors.model import CONNECT_NOT_CONFIGURED
+    from ktui.adapters.groups.snapshot import EMPTY_GROUPS
 
     connectors_task = None if not target.connect else asyncio.create_task(_fetch_connectors(target))
     snapshot = await _read_snapshot(cluster)
@@ -72,7 +72,7 @@ async def check_status(
 
 async def _read_snapshot(cluster: OpenCluster) -> ClusterSnapshot:
     """Return the snapshot with the results of all checks of the brokers and topics."""
-    from ktui._adapters.common.concurrency import in_background
+    from ktui.adapters.common.concurrency import in_background
 
     async def check_internal_topics_early() -> None:
         if (first := await cluster.preliminary_snapshot(reading)) is not None:
@@ -95,7 +95,7 @@ async def _read_snapshot(cluster: OpenCluster) -> ClusterSnapshot:
 
 async def _with_facts_for_advice(cluster: OpenCluster, snapshot: ClusterSnapshot) -> ClusterSnapshot:
     """Read what only the next steps depend on: a safe replication factor and a safe start order."""
-    from ktui._adapters.cluster.problems.notes import check_single_replica_topics
+    from ktui.adapters.cluster.problems.notes import check_single_replica_topics
 
     topics = (snapshot.topics.get(note.about.topic or "") for note in check_single_replica_topics(snapshot))
     names = [topic.name for topic in topics if topic is not None and topic.settings.min_isr is None]
@@ -108,14 +108,14 @@ async def _with_facts_for_advice(cluster: OpenCluster, snapshot: ClusterSnapshot
 
 async def _fetch_connectors(target: ConnectionConfig) -> ConnectorReport:
     """Fetch the connector report, importing the connector code only when it is needed."""
-    from ktui._tui.cli.cluster.status_connectors import fetch_connector_report
+    from ktui.tui.cli.cluster.status_connectors import fetch_connector_report
 
     return await fetch_connector_report(target)
 
 
 async def _check_groups(cluster: OpenCluster, snapshot: ClusterSnapshot, seconds: float) -> GroupsSnapshot:
     """Check the consumer groups, importing the group code only when it is needed."""
-    from ktui._tui.cli.cluster.status_groups import check_groups
+    from ktui.tui.cli.cluster.status_groups import check_groups
 
     return await check_groups(cluster, snapshot, seconds)
 
@@ -124,7 +124,7 @@ async def _add_cluster_details(
     report: ConnectorReport, cluster: OpenCluster, snapshot: ClusterSnapshot, dated: ConnectorTimesCache
 ) -> ConnectorReport:
     """Add departed workers and failure times to the connector report, importing that code only when it is needed."""
-    from ktui._tui.cli.cluster.status_connectors import add_cluster_details
+    from ktui.tui.cli.cluster.status_connectors import add_cluster_details
 
     return await add_cluster_details(report, cluster, snapshot, dated)
 
@@ -135,8 +135,8 @@ def _strict_exit_code(problems: ProblemsSnapshot, groups: GroupsSnapshot) -> Exi
     If a broker does not respond, its groups may be stuck, so the code is NO_CONNECTION. Missing permission to
     see some groups does not count. The same code applies if ZooKeeper may be down.
     """
-    from ktui._adapters.groups.jobs import JobKind
-    from ktui._adapters.problems.model import ProblemKind
+    from ktui.adapters.groups.jobs import JobKind
+    from ktui.adapters.problems.model import ProblemKind
 
     if problems.has_red:
         return ExitCode.UNHEALTHY
@@ -159,8 +159,8 @@ def health_exit_code(snapshot: ClusterSnapshot, problems: ProblemsSnapshot | Non
 
     `problems` is the list of problems that is printed, so problems that the profile ignores do not count.
     """
-    from ktui._adapters.live.problem_detector import ProblemDetector
-    from ktui._adapters.problems.model import ProblemKind
+    from ktui.adapters.live.problem_detector import ProblemDetector
+    from ktui.adapters.problems.model import ProblemKind
 
     if problems is None:
         problems = ProblemDetector().check(snapshot, now=snapshot.taken_at)
@@ -177,7 +177,7 @@ def health_exit_code(snapshot: ClusterSnapshot, problems: ProblemsSnapshot | Non
 
 def unreachable_listeners(problems: ProblemsSnapshot) -> Problem | None:
     """Return the problem raised when no broker is reachable at its advertised address, or None if it is absent."""
-    from ktui._adapters.problems.model import SuggestedAction
+    from ktui.adapters.problems.model import SuggestedAction
 
     return next(
         (problem for problem in problems.problems if problem.next is SuggestedAction.CHECK_LISTENERS), None
@@ -186,7 +186,7 @@ def unreachable_listeners(problems: ProblemsSnapshot) -> Problem | None:
 
 def _fails_health_check(problem: Problem) -> bool:
     """Return whether the problem has a documented exit code of 1. A missing broker without replicas is only a note."""
-    from ktui._adapters.problems.model import ProblemKind, SuggestedAction
+    from ktui.adapters.problems.model import ProblemKind, SuggestedAction
 
     fatal = (
         ProblemKind.CLUSTER_UNREACHABLE,
@@ -205,8 +205,8 @@ def _fails_health_check(problem: Problem) -> bool:
 
 def _refuses_clients(snapshot: ClusterSnapshot, problem: Problem) -> bool:
     """Return whether a registered broker refuses connections, and may hold replicas."""
-    from ktui._adapters.cluster.problems.brokers import is_drained
-    from ktui._adapters.common.errors import FailureKind
+    from ktui.adapters.cluster.problems.brokers import is_drained
+    from ktui.adapters.common.errors import FailureKind
 
     broker = problem.about.broker
     return problem.failure is FailureKind.REFUSED and broker is not None and not is_drained(snapshot, broker)

@@ -6,22 +6,22 @@ from collections.abc import Iterator
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any
 
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.common.errors import AdapterError
-from ktui._adapters.connectors.causes import summarize_trace
-from ktui._adapters.connectors.clusters import create_workers, list_all_connectors
-from ktui._adapters.connectors.members import ConnectMembers
-from ktui._adapters.connectors.model import Connector, ConnectorsSnapshot, connector_sort_key
-from ktui._adapters.connectors.status_log import load_state_times
-from ktui._frozen import frozen
-from ktui._tui.cli.exits import ExitCode
-from ktui._tui.text.connector_events import NO_CAUSE
-from ktui._tui.text.sanitise import safe
-from ktui._tui.views.connectors.lines import connector_failures
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.connectors.causes import summarize_trace
+from ktui.adapters.connectors.clusters import create_workers, list_all_connectors
+from ktui.adapters.connectors.members import ConnectMembers
+from ktui.adapters.connectors.model import Connector, ConnectorsSnapshot, connector_sort_key
+from ktui.adapters.connectors.status_log import load_state_times
+from ktui.frozen import frozen
+from ktui.tui.cli.exits import ExitCode
+from ktui.tui.text.connector_events import NO_CAUSE
+from ktui.tui.text.sanitise import safe
+from ktui.tui.views.connectors.lines import connector_failures
 
 if TYPE_CHECKING:
-    from ktui._adapters.cluster.model import ClusterSnapshot
-    from ktui._adapters.live.oneshot import OpenCluster
+    from ktui.adapters.cluster.model import ClusterSnapshot
+    from ktui.adapters.live.oneshot import OpenCluster
 
 ConnectorTimesCache = dict[str, tuple[Connector, Connector]]
 """A cache by connector key of each connector as reported, and the same connector with the start times of its states.

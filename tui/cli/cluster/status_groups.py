@@ -8,16 +8,16 @@ import time
 from collections.abc import Iterable
 from typing import TYPE_CHECKING, Final
 
-from ktui._adapters.client.client import KafkaClient
-from ktui._adapters.groups.health import FAR_BEHIND_S, stopped_before_monitoring
-from ktui._adapters.groups.history.commit_patterns import MAX_STOPPED_GROUPS, CommitPatternReader
-from ktui._adapters.groups.model import GroupDetail, LagStatus
-from ktui._adapters.groups.oneshot import GroupReader
-from ktui._adapters.groups.snapshot import GroupsSnapshot
+from ktui.adapters.client.client import KafkaClient
+from ktui.adapters.groups.health import FAR_BEHIND_S, stopped_before_monitoring
+from ktui.adapters.groups.history.commit_patterns import MAX_STOPPED_GROUPS, CommitPatternReader
+from ktui.adapters.groups.model import GroupDetail, LagStatus
+from ktui.adapters.groups.oneshot import GroupReader
+from ktui.adapters.groups.snapshot import GroupsSnapshot
 
 if TYPE_CHECKING:
-    from ktui._adapters.cluster.model import ClusterSnapshot
-    from ktui._adapters.live.oneshot import OpenCluster
+    from ktui.adapters.cluster.model import ClusterSnapshot
+    from ktui.adapters.live.oneshot import OpenCluster
 
 DEFAULT_OBSERVATION_S: Final = 30.0
 """The default time to observe lagging groups. Less than 20 seconds is too short to judge them."""
@@ -51,7 +51,7 @@ async def check_groups(
 
     This takes `seconds` if any group is lagging, and a few more to find when stopped groups were last active.
     """
-    from ktui._adapters.mirror.checkpoints import mark_standby_groups
+    from ktui.adapters.mirror.checkpoints import mark_standby_groups
 
     habits = CommitPatternReader(cluster.pool, lambda: snapshot)
     reader = GroupReader(cluster.pool, snapshot, timeout_s=cluster.target.timeout_s, read_habits=habits)

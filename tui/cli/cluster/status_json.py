@@ -7,19 +7,19 @@ from datetime import UTC, datetime
 from itertools import chain, islice
 from typing import Any
 
-from ktui._adapters.cluster.broker_shares import BrokerShare
-from ktui._adapters.cluster.cordons import is_broker_cordoned
-from ktui._adapters.cluster.health import CLASSES_WORST_FIRST, PartitionClass
-from ktui._adapters.cluster.misreported_brokers import may_lead_unseen
-from ktui._adapters.cluster.model import Broker, BrokerState, ClusterSnapshot, QuorumReplica, ReadFailure
-from ktui._adapters.cluster.partition_states import partition_state, partition_totals, unjudged_partitions
-from ktui._adapters.cluster.partitions import Partition, partition_at
-from ktui._adapters.cluster.problems.node_states import NodeCondition, broker_health
-from ktui._adapters.cluster.problems.stalls import Stalls
-from ktui._adapters.cluster.topics import Topic
-from ktui._adapters.problems.model import Problem
-from ktui._tui.text.times import MAX_TIMESTAMP_S
-from ktui._tui.text.unsupported import unsupported_data
+from ktui.adapters.cluster.broker_shares import BrokerShare
+from ktui.adapters.cluster.cordons import is_broker_cordoned
+from ktui.adapters.cluster.health import CLASSES_WORST_FIRST, PartitionClass
+from ktui.adapters.cluster.misreported_brokers import may_lead_unseen
+from ktui.adapters.cluster.model import Broker, BrokerState, ClusterSnapshot, QuorumReplica, ReadFailure
+from ktui.adapters.cluster.partition_states import partition_state, partition_totals, unjudged_partitions
+from ktui.adapters.cluster.partitions import Partition, partition_at
+from ktui.adapters.cluster.problems.node_states import NodeCondition, broker_health
+from ktui.adapters.cluster.problems.stalls import Stalls
+from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.problems.model import Problem
+from ktui.tui.text.times import MAX_TIMESTAMP_S
+from ktui.tui.text.unsupported import unsupported_data
 
 Json = dict[str, Any]
 

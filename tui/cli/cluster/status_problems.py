@@ -5,23 +5,23 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import Any, Final
 
-from ktui._adapters.client.connections.cluster_options import options_with_zookeeper
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.common.formats import counted
-from ktui._adapters.common.suggestions import naming_cluster
-from ktui._adapters.problems.model import Problem, SuggestedAction
-from ktui._adapters.problems.recovery import recovery_steps
-from ktui._adapters.problems.tracker import ProblemsSnapshot
-from ktui._tui.cli.cluster.status_check import unreachable_listeners
-from ktui._tui.cli.colour import colourise, supports_colour
-from ktui._tui.cli.text_table import table_lines
-from ktui._tui.problems.commands import next_command
-from ktui._tui.problems.descriptions import SEVERITY_TONE, describe_effect, problem_title, shell_step
-from ktui._tui.problems.recovery import describe_recovery
-from ktui._tui.problems.severity_words import SEVERITY_WORDS
-from ktui._tui.problems.stopped_groups import stopped_groups_notice
-from ktui._tui.text.formats import age
-from ktui._tui.text.sanitise import safe
+from ktui.adapters.client.connections.cluster_options import options_with_zookeeper
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.formats import counted
+from ktui.adapters.common.suggestions import naming_cluster
+from ktui.adapters.problems.model import Problem, SuggestedAction
+from ktui.adapters.problems.recovery import recovery_steps
+from ktui.adapters.problems.tracker import ProblemsSnapshot
+from ktui.tui.cli.cluster.status_check import unreachable_listeners
+from ktui.tui.cli.colour import colourise, supports_colour
+from ktui.tui.cli.text_table import table_lines
+from ktui.tui.problems.commands import next_command
+from ktui.tui.problems.descriptions import SEVERITY_TONE, describe_effect, problem_title, shell_step
+from ktui.tui.problems.recovery import describe_recovery
+from ktui.tui.problems.severity_words import SEVERITY_WORDS
+from ktui.tui.problems.stopped_groups import stopped_groups_notice
+from ktui.tui.text.formats import age
+from ktui.tui.text.sanitise import safe
 
 _AREA_LABELS: Final = {
     "groups": "groups (--groups)",
@@ -37,7 +37,7 @@ def problems_document(view: ProblemsSnapshot, unchecked: Sequence[str]) -> dict[
     `not_known` lists the areas whose check failed, so that an empty problem list is not mistaken for a healthy
     cluster.
     """
-    from ktui._tui.problems.document import problem_document  # not needed for text
+    from ktui.tui.problems.document import problem_document  # not needed for text
 
     return {
         "wrong": list(map(problem_document, view.problems)),

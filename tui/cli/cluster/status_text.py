@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from itertools import islice
 
-from ktui._adapters.cluster.broker_shares import BrokerShare
-from ktui._adapters.cluster.compatible import KAFKA_COMPATIBLE
-from ktui._adapters.cluster.cordons import is_broker_cordoned
-from ktui._adapters.cluster.misreported_brokers import may_lead_unseen
-from ktui._adapters.cluster.model import (
+from ktui.adapters.cluster.broker_shares import BrokerShare
+from ktui.adapters.cluster.compatible import KAFKA_COMPATIBLE
+from ktui.adapters.cluster.cordons import is_broker_cordoned
+from ktui.adapters.cluster.misreported_brokers import may_lead_unseen
+from ktui.adapters.cluster.model import (
     CERTIFICATE,
     LISTED_AS_PROBLEMS,
     THROTTLE,
@@ -18,38 +18,38 @@ from ktui._adapters.cluster.model import (
     Mode,
     ReadFailure,
 )
-from ktui._adapters.cluster.partition_states import (
+from ktui.adapters.cluster.partition_states import (
     State,
     lasting_stalls,
     partition_state,
     unjudged_partitions,
 )
-from ktui._adapters.cluster.problems.node_states import (
+from ktui.adapters.cluster.problems.node_states import (
     NodeCondition,
     broker_health,
     brokers_in,
     count_brokers_up,
 )
-from ktui._adapters.cluster.problems.stalls import Stalls
-from ktui._adapters.common.errors import FailureKind
-from ktui._adapters.common.formats import counted, name_brokers
-from ktui._adapters.problems.model import Problem
-from ktui._tui.cli.cluster.partition_table import partition_table
-from ktui._tui.cli.cluster.status_json import (
+from ktui.adapters.cluster.problems.stalls import Stalls
+from ktui.adapters.common.errors import FailureKind
+from ktui.adapters.common.formats import counted, name_brokers
+from ktui.adapters.problems.model import Problem
+from ktui.tui.cli.cluster.partition_table import partition_table
+from ktui.tui.cli.cluster.status_json import (
     ClassifiedPartition,
     count_unhealthy_partitions,
     partition_counts,
     unhealthy_partitions,
 )
-from ktui._tui.cli.colour import supports_colour
-from ktui._tui.cli.fitting.width import output_width
-from ktui._tui.cli.text_table import table_lines
-from ktui._tui.text.advertised import merge_unreachable
-from ktui._tui.text.labels import CORDONED_LABEL
-from ktui._tui.text.migration import describe_broker_modes, dual_write_status
-from ktui._tui.text.sanitise import safe
-from ktui._tui.text.sources import describe_metadata_source
-from ktui._tui.text.unsupported import unsupported_names, unsupported_note
+from ktui.tui.cli.colour import supports_colour
+from ktui.tui.cli.fitting.width import output_width
+from ktui.tui.cli.text_table import table_lines
+from ktui.tui.text.advertised import merge_unreachable
+from ktui.tui.text.labels import CORDONED_LABEL
+from ktui.tui.text.migration import describe_broker_modes, dual_write_status
+from ktui.tui.text.sanitise import safe
+from ktui.tui.text.sources import describe_metadata_source
+from ktui.tui.text.unsupported import unsupported_names, unsupported_note
 
 _MODES = {
     Mode.KRAFT: "KRaft",

@@ -13,18 +13,18 @@ import click
 from click.core import ParameterSource
 from click.shell_completion import CompletionItem
 
-from ktui._adapters.common.errors import ConfigError
-from ktui._tui.cli.completion import VARIABLE, name_items
-from ktui._tui.cli.options import pop_connection_options
+from ktui.adapters.common.errors import ConfigError
+from ktui.tui.cli.completion import VARIABLE, name_items
+from ktui.tui.cli.options import pop_connection_options
 
 if TYPE_CHECKING:
-    from ktui._adapters.client.connections.config import ConnectionConfig
-    from ktui._tui.cli.saved_names import Kind
+    from ktui.adapters.client.connections.config import ConnectionConfig
+    from ktui.tui.cli.saved_names import Kind
 
 
 def complete_names(kind: Kind, context: click.Context, begun: str) -> list[CompletionItem]:
     """Return the saved names that start with `begun`."""
-    from ktui._tui.cli.saved_names import saved_names
+    from ktui.tui.cli.saved_names import saved_names
 
     if (target := _named_cluster(context)) is None:
         return []
@@ -40,7 +40,7 @@ def complete_names(kind: Kind, context: click.Context, begun: str) -> list[Compl
 
 def _named_cluster(context: click.Context) -> ConnectionConfig | None:
     """Return the cluster that the command would use, without its credentials."""
-    from ktui._tui.cli.target import target_from_options
+    from ktui.tui.cli.target import target_from_options
 
     if "profile" not in context.params:
         return None

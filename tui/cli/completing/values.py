@@ -12,15 +12,15 @@ import click
 from click.core import ParameterSource
 from click.shell_completion import CompletionItem
 
-from ktui._tui.cli.completing.names import complete_names
-from ktui._tui.cli.help_pages import command_path
-from ktui._tui.cli.screens import SCREENS
+from ktui.tui.cli.completing.names import complete_names
+from ktui.tui.cli.help_pages import command_path
+from ktui.tui.cli.screens import SCREENS
 
 _Completer = Callable[[click.Context, str], list[CompletionItem]]
 
 
 def _adapters(name: str) -> Any:
-    return resolve_name(f"ktui._adapters.{name}")
+    return resolve_name(f"ktui.adapters.{name}")
 
 
 def _releases() -> Iterable[object]:

@@ -6,13 +6,13 @@ from typing import Any
 
 import click
 
-from ktui._adapters.changes.topics.configs import config_owners_from_field
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._tui.cli.changes.change_command import ChangeCommand, is_given
-from ktui._tui.cli.csv_output import csv_option
-from ktui._tui.cli.exits import run_command
-from ktui._tui.cli.help_pages import CommandGroup
-from ktui._tui.cli.options import connection_options, require_address
+from ktui.adapters.changes.topics.configs import config_owners_from_field
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.tui.cli.changes.change_command import ChangeCommand, is_given
+from ktui.tui.cli.csv_output import csv_option
+from ktui.tui.cli.exits import run_command
+from ktui.tui.cli.help_pages import CommandGroup
+from ktui.tui.cli.options import connection_options, require_address
 
 
 @click.group(cls=CommandGroup)
@@ -48,7 +48,7 @@ def show_configs(
     Without --topic, --broker, --broker-defaults or --group, the first argument is a topic. Sensitive values are never
     shown.
     """
-    from ktui._tui.cli.configs.reading import show_configs
+    from ktui.tui.cli.configs.reading import show_configs
 
     selectors = [
         (option, (value,) if option == "topic" else value)

@@ -5,21 +5,21 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Final
 
-from ktui._adapters.changes.admin import AdminClient
-from ktui._adapters.changes.topic_checks import TopicMissingError, require_topic
-from ktui._adapters.changes.topics.configs import SECRET, ConfigOwner, read_configs
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.client.requests.config_values import ConfigResourceType, ConfigSource, ConfigValue
-from ktui._adapters.common.request_errors import kafka_error
-from ktui._adapters.live.oneshot import open_cluster
-from ktui._adapters.polling.scope import BROKERS
-from ktui._tui.cli.changes.run_change import print_message
-from ktui._tui.cli.csv_output import print_csv
-from ktui._tui.cli.exits import ExitCode
-from ktui._tui.cli.printing import print_json, print_lines
-from ktui._tui.cli.text_table import table_lines
-from ktui._tui.text.sanitise import safe
+from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.changes.topic_checks import TopicMissingError, require_topic
+from ktui.adapters.changes.topics.configs import SECRET, ConfigOwner, read_configs
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.requests.config_values import ConfigResourceType, ConfigSource, ConfigValue
+from ktui.adapters.common.request_errors import kafka_error
+from ktui.adapters.live.oneshot import open_cluster
+from ktui.adapters.polling.scope import BROKERS
+from ktui.tui.cli.changes.run_change import print_message
+from ktui.tui.cli.csv_output import print_csv
+from ktui.tui.cli.exits import ExitCode
+from ktui.tui.cli.printing import print_json, print_lines
+from ktui.tui.cli.text_table import table_lines
+from ktui.tui.text.sanitise import safe
 
 _CSV_COLUMNS: Final = ("name", "value", "source", "sensitive", "read_only")
 

@@ -6,21 +6,21 @@ import time
 from dataclasses import replace
 from typing import Any
 
-from ktui._adapters.changes.change import Change
-from ktui._adapters.changes.operation import Operation
-from ktui._adapters.changes.operations.create_connector import CreateConnector
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.cluster.model import ReadFailure
-from ktui._adapters.common.errors import AdapterError, NothingToDoError, RequestError
-from ktui._adapters.connectors.clusters import choose_worker_for_create, create_workers, find_connector_worker
-from ktui._adapters.connectors.worker import NOT_FOUND, ConnectWorker
-from ktui._tui.cli.changes.change_command import CONFIRMED, parse_field_values
-from ktui._tui.cli.changes.change_service import change_service
-from ktui._tui.cli.cluster.status_json import fault_documents
-from ktui._tui.cli.connect_option import with_connect
-from ktui._tui.cli.connectors.reading import connector_summary
-from ktui._tui.cli.exits import ExitCode, print_error, print_note, run_command
-from ktui._tui.cli.printing import print_json
+from ktui.adapters.changes.change import Change
+from ktui.adapters.changes.operation import Operation
+from ktui.adapters.changes.operations.create_connector import CreateConnector
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.cluster.model import ReadFailure
+from ktui.adapters.common.errors import AdapterError, NothingToDoError, RequestError
+from ktui.adapters.connectors.clusters import choose_worker_for_create, create_workers, find_connector_worker
+from ktui.adapters.connectors.worker import NOT_FOUND, ConnectWorker
+from ktui.tui.cli.changes.change_command import CONFIRMED, parse_field_values
+from ktui.tui.cli.changes.change_service import change_service
+from ktui.tui.cli.cluster.status_json import fault_documents
+from ktui.tui.cli.connect_option import with_connect
+from ktui.tui.cli.connectors.reading import connector_summary
+from ktui.tui.cli.exits import ExitCode, print_error, print_note, run_command
+from ktui.tui.cli.printing import print_json
 
 
 def handle_connector_change(

@@ -6,16 +6,16 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._tui.cli.changes.change_command import ChangeCommand
-from ktui._tui.cli.connect_option import connect_option, with_connect
-from ktui._tui.cli.csv_output import csv_option
-from ktui._tui.cli.exits import run_command
-from ktui._tui.cli.help_pages import CommandGroup
-from ktui._tui.cli.options import connection_options
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.tui.cli.changes.change_command import ChangeCommand
+from ktui.tui.cli.connect_option import connect_option, with_connect
+from ktui.tui.cli.csv_output import csv_option
+from ktui.tui.cli.exits import run_command
+from ktui.tui.cli.help_pages import CommandGroup
+from ktui.tui.cli.options import connection_options
 
 if TYPE_CHECKING:
-    from ktui._adapters.changes.operation import Operation
+    from ktui.adapters.changes.operation import Operation
 
 
 @click.group(cls=CommandGroup)
@@ -33,7 +33,7 @@ def list_connectors(target: ConnectionConfig, *, connect: str | None, as_json: b
 
     If you also specify the Kafka cluster (-b or -p), the lag of sink connectors is shown.
     """
-    from ktui._tui.cli.connectors.reading import list_connectors
+    from ktui.tui.cli.connectors.reading import list_connectors
 
     target = with_connect(target, connect)
     run_command(lambda: list_connectors(target, as_json=as_json, as_csv=as_csv))
@@ -49,7 +49,7 @@ def describe_connector(target: ConnectionConfig, name: str, *, connect: str | No
 
     Secrets are shown as ***.
     """
-    from ktui._tui.cli.connectors.reading import describe_connector
+    from ktui.tui.cli.connectors.reading import describe_connector
 
     target = with_connect(target, connect)
     run_command(lambda: describe_connector(target, name, as_json=as_json))
@@ -69,7 +69,7 @@ def validate_connector(
     FILE is in Kafka Connect's JSON format or in properties format. If the Connect worker rejects the config, the
     errors are listed and the exit code is 1.
     """
-    from ktui._tui.cli.connectors.configuring import validate_config_file
+    from ktui.tui.cli.connectors.configuring import validate_config_file
 
     target = with_connect(target, connect)
     run_command(lambda: validate_config_file(target, name, file, as_json=as_json))
@@ -87,7 +87,7 @@ def validate_connector(
 @connection_options
 def connector_offsets(target: ConnectionConfig, name: str, *, connect: str | None, as_json: bool) -> None:
     """Show a connector's offsets."""
-    from ktui._tui.cli.connectors.configuring import show_offsets
+    from ktui.tui.cli.connectors.configuring import show_offsets
 
     target = with_connect(target, connect)
     run_command(lambda: show_offsets(target, name, as_json=as_json))
@@ -98,7 +98,7 @@ class _ConnectorChangeCommand(ChangeCommand):
 
     def run(self, operation: Operation[Any], target: ConnectionConfig, given: dict[str, Any]) -> None:
         """Apply the change through the connector's worker."""
-        from ktui._tui.cli.connectors.changing import handle_connector_change
+        from ktui.tui.cli.connectors.changing import handle_connector_change
 
         handle_connector_change(operation, target, given)
 

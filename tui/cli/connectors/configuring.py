@@ -2,17 +2,17 @@
 
 from __future__ import annotations
 
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.common.errors import RequestError
-from ktui._adapters.connectors.clusters import choose_worker_for_create, create_workers, find_connector_worker
-from ktui._adapters.connectors.config_file import read_config
-from ktui._adapters.connectors.configuration import ConfigSecrets, ConnectorConfig
-from ktui._adapters.connectors.offsets import masked_offsets_document
-from ktui._adapters.connectors.worker import NOT_FOUND, ConnectWorker
-from ktui._tui.cli.exits import ExitCode, print_error, print_note
-from ktui._tui.cli.printing import print_json, print_lines, print_text
-from ktui._tui.cli.text_table import table_lines
-from ktui._tui.text.sanitise import safe
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.errors import RequestError
+from ktui.adapters.connectors.clusters import choose_worker_for_create, create_workers, find_connector_worker
+from ktui.adapters.connectors.config_file import read_config
+from ktui.adapters.connectors.configuration import ConfigSecrets, ConnectorConfig
+from ktui.adapters.connectors.offsets import masked_offsets_document
+from ktui.adapters.connectors.worker import NOT_FOUND, ConnectWorker
+from ktui.tui.cli.exits import ExitCode, print_error, print_note
+from ktui.tui.cli.printing import print_json, print_lines, print_text
+from ktui.tui.cli.text_table import table_lines
+from ktui.tui.text.sanitise import safe
 
 
 async def validate_config_file(target: ConnectionConfig, name: str, file: str, *, as_json: bool) -> int:

@@ -7,31 +7,31 @@ import time
 from collections.abc import Mapping, Sequence
 from typing import Any, Final
 
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.cluster.model import ReadFailure
-from ktui._adapters.common.errors import AdapterError
-from ktui._adapters.connectors.causes import summarize_trace
-from ktui._adapters.connectors.clusters import create_workers, find_connector_worker, list_all_connectors
-from ktui._adapters.connectors.members import ConnectMembers
-from ktui._adapters.connectors.model import Connector
-from ktui._adapters.connectors.status_log import load_state_times
-from ktui._adapters.groups.model import GroupDetail
-from ktui._adapters.groups.oneshot import GroupReader
-from ktui._adapters.live.oneshot import open_cluster, require_topics
-from ktui._adapters.polling.scope import ALL_TOPICS
-from ktui._tui.cells.lag_cells import NONE, lag_cell, time_lag_cell
-from ktui._tui.cli.cluster.status_json import fault_documents, iso_timestamp
-from ktui._tui.cli.colour import supports_colour
-from ktui._tui.cli.csv_output import print_csv
-from ktui._tui.cli.exits import ExitCode, print_error, print_note
-from ktui._tui.cli.options import has_address
-from ktui._tui.cli.printing import print_json, print_lines, print_text
-from ktui._tui.cli.text_table import table_lines
-from ktui._tui.text.formats import UNKNOWN
-from ktui._tui.text.sanitise import safe
-from ktui._tui.views.connectors import lines as connector_lines
-from ktui._tui.views.connectors.order import connector_severity_key
-from ktui._widgets.text.cells import plain
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.cluster.model import ReadFailure
+from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.connectors.causes import summarize_trace
+from ktui.adapters.connectors.clusters import create_workers, find_connector_worker, list_all_connectors
+from ktui.adapters.connectors.members import ConnectMembers
+from ktui.adapters.connectors.model import Connector
+from ktui.adapters.connectors.status_log import load_state_times
+from ktui.adapters.groups.model import GroupDetail
+from ktui.adapters.groups.oneshot import GroupReader
+from ktui.adapters.live.oneshot import open_cluster, require_topics
+from ktui.adapters.polling.scope import ALL_TOPICS
+from ktui.tui.cells.lag_cells import NONE, lag_cell, time_lag_cell
+from ktui.tui.cli.cluster.status_json import fault_documents, iso_timestamp
+from ktui.tui.cli.colour import supports_colour
+from ktui.tui.cli.csv_output import print_csv
+from ktui.tui.cli.exits import ExitCode, print_error, print_note
+from ktui.tui.cli.options import has_address
+from ktui.tui.cli.printing import print_json, print_lines, print_text
+from ktui.tui.cli.text_table import table_lines
+from ktui.tui.text.formats import UNKNOWN
+from ktui.tui.text.sanitise import safe
+from ktui.tui.views.connectors import lines as connector_lines
+from ktui.tui.views.connectors.order import connector_severity_key
+from ktui.widgets.text.cells import plain
 
 Lags = Mapping[str, GroupDetail]
 _CSV_COLUMNS: Final = (

@@ -5,18 +5,18 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Any, Final
 
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.dlq.causes import CauseCount, CauseCounter, CauseReport
-from ktui._adapters.live.oneshot import open_cluster
-from ktui._adapters.polling.scope import BROKERS
-from ktui._tui.cli.cluster.status_json import iso_timestamp
-from ktui._tui.cli.csv_output import print_csv
-from ktui._tui.cli.exits import ExitCode, print_error
-from ktui._tui.cli.printing import print_json, print_lines
-from ktui._tui.cli.text_table import table_lines
-from ktui._tui.text.dlq import cause_text
-from ktui._tui.text.formats import number
-from ktui._tui.text.sanitise import safe
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.dlq.causes import CauseCount, CauseCounter, CauseReport
+from ktui.adapters.live.oneshot import open_cluster
+from ktui.adapters.polling.scope import BROKERS
+from ktui.tui.cli.cluster.status_json import iso_timestamp
+from ktui.tui.cli.csv_output import print_csv
+from ktui.tui.cli.exits import ExitCode, print_error
+from ktui.tui.cli.printing import print_json, print_lines
+from ktui.tui.cli.text_table import table_lines
+from ktui.tui.text.dlq import cause_text
+from ktui.tui.text.formats import number
+from ktui.tui.text.sanitise import safe
 
 _TITLES: Final = ("ID", "COUNT", "SENT BACK", "SOURCE", "FIRST", "LAST", "CAUSE")
 _CSV_COLUMNS: Final = ("id", "count", "sent_back", "topic", "first", "last", "exception", "message")

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 import click
 
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._tui.cli.changes.change_command import ChangeCommand
-from ktui._tui.cli.csv_output import csv_option
-from ktui._tui.cli.exits import run_command
-from ktui._tui.cli.help_pages import CommandGroup
-from ktui._tui.cli.options import connection_options, require_address
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.tui.cli.changes.change_command import ChangeCommand
+from ktui.tui.cli.csv_output import csv_option
+from ktui.tui.cli.exits import run_command
+from ktui.tui.cli.help_pages import CommandGroup
+from ktui.tui.cli.options import connection_options, require_address
 
 
 @click.group(cls=CommandGroup)
@@ -30,7 +30,7 @@ def causes(target: ConnectionConfig, topic: str, *, as_json: bool, as_csv: bool)
     Recognizes the headers written by Kafka Connect, Spring, Quarkus, Kafka Streams, share groups, Karafka,
     Watermill and MassTransit.
     """
-    from ktui._tui.cli.dlq.causes import list_causes
+    from ktui.tui.cli.dlq.causes import list_causes
 
     require_address(target)
     run_command(lambda: list_causes(target, topic, as_json=as_json, as_csv=as_csv))

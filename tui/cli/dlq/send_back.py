@@ -6,16 +6,16 @@ import time
 from math import inf
 from typing import Any, Final
 
-from ktui._adapters.changes.dlq.selection import SendBack
-from ktui._adapters.changes.plan import ChangeOutcome, ChangePlan, ChangeProgress, ChangeStage
-from ktui._adapters.changes.registry import OPERATIONS_BY_NAME
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.common.errors import NothingToDoError
-from ktui._adapters.live.oneshot import open_cluster
-from ktui._tui.cli.changes.change_command import parse_field_values
-from ktui._tui.cli.changes.run_change import report_lost, report_outcome, show_plan
-from ktui._tui.cli.exits import ExitCode, print_error, print_note, run_command
-from ktui._tui.cli.printing import print_change_result, print_json
+from ktui.adapters.changes.dlq.selection import SendBack
+from ktui.adapters.changes.plan import ChangeOutcome, ChangePlan, ChangeProgress, ChangeStage
+from ktui.adapters.changes.registry import OPERATIONS_BY_NAME
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.errors import NothingToDoError
+from ktui.adapters.live.oneshot import open_cluster
+from ktui.tui.cli.changes.change_command import parse_field_values
+from ktui.tui.cli.changes.run_change import report_lost, report_outcome, show_plan
+from ktui.tui.cli.exits import ExitCode, print_error, print_note, run_command
+from ktui.tui.cli.printing import print_change_result, print_json
 
 _PROGRESS_INTERVAL_S: Final = 5.0
 

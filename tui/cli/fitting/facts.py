@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import Final, TextIO
 
-from ktui._tui.cli.fitting.prose import printed_width
-from ktui._tui.cli.fitting.width import output_width
-from ktui._tui.text.sanitise import safe
-from ktui._tui.tty.charset import Charset, detect_charset
+from ktui.tui.cli.fitting.prose import printed_width
+from ktui.tui.cli.fitting.width import output_width
+from ktui.tui.text.sanitise import safe
+from ktui.tui.tty.charset import Charset, detect_charset
 
 _GAP: Final = "   "
 _ARROW: Final = " → "

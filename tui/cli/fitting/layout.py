@@ -7,8 +7,8 @@ from dataclasses import dataclass, field
 from itertools import groupby
 from typing import Final
 
-from ktui._tui.cli.fitting.prose import printed_width
-from ktui._tui.text.formats import UNKNOWN
+from ktui.tui.cli.fitting.prose import printed_width
+from ktui.tui.text.formats import UNKNOWN
 
 GAP: Final = "  "
 BLANKS: Final = frozenset({"", "-"})

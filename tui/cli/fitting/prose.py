@@ -11,7 +11,7 @@ from typing import Final
 
 import click
 
-from ktui._adapters.common.suggestions import split_commands
+from ktui.adapters.common.suggestions import split_commands
 
 _QUOTED: Final = r"""`[^`]*+`|"[^"]*+"|(?<!\w)'[^']*+'"""
 _SPACED_PATH: Final = r"(?<![^ ])~?/[^ ]++(?<![.,:;])(?> [^ /]++/[^ ]*+)++"
@@ -26,7 +26,7 @@ def printed_width(text: str) -> int:
     text = click.unstyle(text) if "\x1b" in text else text
     if text.isascii():
         return len(text)
-    from ktui._widgets.text.fitting import text_width  # Importing Rich would delay every error message.
+    from ktui.widgets.text.fitting import text_width  # Importing Rich would delay every error message.
 
     return text_width(text)
 

@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import Final
 
-from ktui._tui.cli.colour import colourise
-from ktui._tui.cli.fitting.layout import BLANKS, GAP, Column, Layout
-from ktui._tui.cli.fitting.prose import printed_width, wrap
-from ktui._widgets.text.cells import Tone
+from ktui.tui.cli.colour import colourise
+from ktui.tui.cli.fitting.layout import BLANKS, GAP, Column, Layout
+from ktui.tui.cli.fitting.prose import printed_width, wrap
+from ktui.widgets.text.cells import Tone
 
 _DETAIL_INDENT: Final = "    "
 _ACRONYMS: Final = frozenset({"ID", "ISR", "RF"})

@@ -28,7 +28,7 @@ def fit_text(text: str, stream: TextIO | None = None) -> str:
     if (width := output_width(stream)) is None:
         return text
     try:
-        from ktui._tui.cli.fitting.prose import wrap
+        from ktui.tui.cli.fitting.prose import wrap
 
         return "\n".join(wrap(text, width))
     except (ImportError, OSError):

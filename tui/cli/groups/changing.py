@@ -7,33 +7,33 @@ from typing import Any
 
 import click
 
-from ktui._adapters.changes.executor import ChangeExecutor
-from ktui._adapters.changes.groups.coordinators import (
+from ktui.adapters.changes.executor import ChangeExecutor
+from ktui.adapters.changes.groups.coordinators import (
     may_have_hidden_offsets,
     reject_hidden_topics,
     require_group,
 )
-from ktui._adapters.changes.groups.offsets_file import format_offsets_csv, read_offsets
-from ktui._adapters.changes.groups.reset_change import (
+from ktui.adapters.changes.groups.offsets_file import format_offsets_csv, read_offsets
+from ktui.adapters.changes.groups.reset_change import (
     ResetOffsets,
     ResetTarget,
     parse_topic_selection,
     reset_from_file,
 )
-from ktui._adapters.changes.groups.share_groups import restorable_offsets
-from ktui._adapters.changes.plan import ChangePlan
-from ktui._adapters.changes.registry import OPERATIONS_BY_NAME
-from ktui._adapters.changes.user_sources import planned_together
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.client.types import TopicPartition
-from ktui._adapters.live.oneshot import open_cluster
-from ktui._adapters.polling.scope import CHANGE
-from ktui._tui.cli.changes.change_command import is_given, parse_field_values
-from ktui._tui.cli.changes.run_change import execute_change, show_plan
-from ktui._tui.cli.exits import ExitCode, print_error, print_note, run_command
-from ktui._tui.cli.printing import print_change_result, print_lines
-from ktui._tui.exports.csv_table import looks_like_formula
-from ktui._tui.text.sanitise import safe
+from ktui.adapters.changes.groups.share_groups import restorable_offsets
+from ktui.adapters.changes.plan import ChangePlan
+from ktui.adapters.changes.registry import OPERATIONS_BY_NAME
+from ktui.adapters.changes.user_sources import planned_together
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.live.oneshot import open_cluster
+from ktui.adapters.polling.scope import CHANGE
+from ktui.tui.cli.changes.change_command import is_given, parse_field_values
+from ktui.tui.cli.changes.run_change import execute_change, show_plan
+from ktui.tui.cli.exits import ExitCode, print_error, print_note, run_command
+from ktui.tui.cli.printing import print_change_result, print_lines
+from ktui.tui.exports.csv_table import looks_like_formula
+from ktui.tui.text.sanitise import safe
 
 
 def reset(target: ConnectionConfig, given: dict[str, Any]) -> None:

@@ -4,13 +4,13 @@ from __future__ import annotations
 
 import click
 
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._tui.cli.changes.change_command import CONFIRMED, ChangeCommand
-from ktui._tui.cli.csv_output import csv_option
-from ktui._tui.cli.exits import run_command
-from ktui._tui.cli.help_pages import CommandGroup
-from ktui._tui.cli.options import connection_options, require_address
-from ktui._tui.cli.param_types import Seconds
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.tui.cli.changes.change_command import CONFIRMED, ChangeCommand
+from ktui.tui.cli.csv_output import csv_option
+from ktui.tui.cli.exits import run_command
+from ktui.tui.cli.help_pages import CommandGroup
+from ktui.tui.cli.options import connection_options, require_address
+from ktui.tui.cli.param_types import Seconds
 
 
 @click.group(cls=CommandGroup)
@@ -33,7 +33,7 @@ def list_groups(target: ConnectionConfig, *, with_lag: bool, as_json: bool, as_c
 
     Only groups that you are authorized to describe are listed.
     """
-    from ktui._tui.cli.groups.listing import list_groups
+    from ktui.tui.cli.groups.listing import list_groups
 
     require_address(target)
     run_command(lambda: list_groups(target, with_lag=with_lag, as_json=as_json, as_csv=as_csv))
@@ -55,7 +55,7 @@ def describe_groups(
     target: ConnectionConfig, groups: tuple[str, ...], *, over_s: float | None, as_json: bool
 ) -> None:
     """Show a group's members, assignments, offsets and lag."""
-    from ktui._tui.cli.groups.reading import describe_groups
+    from ktui.tui.cli.groups.reading import describe_groups
 
     require_address(target)
     run_command(lambda: describe_groups(target, groups, over_s=over_s, as_json=as_json))
@@ -77,7 +77,7 @@ def why(target: ConnectionConfig, name: str, *, most_s: float | None, as_json: b
 
     Shows why the group is lagging, when the lag started, and the evidence for each cause.
     """
-    from ktui._tui.cli.groups.why import diagnose_group
+    from ktui.tui.cli.groups.why import diagnose_group
 
     require_address(target)
     run_command(lambda: diagnose_group(target, name, most_s=most_s, as_json=as_json))
@@ -100,7 +100,7 @@ def history(target: ConnectionConfig, name: str, *, since: str, as_json: bool) -
     The history comes from the group's partition of __consumer_offsets, so it includes times when ktui was not
     running. Requires Read on that topic.
     """
-    from ktui._tui.cli.groups.history import parse_since, show_history
+    from ktui.tui.cli.groups.history import parse_since, show_history
 
     require_address(target)
     since_ms = parse_since(since)

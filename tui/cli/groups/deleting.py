@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Any
 
-from ktui._adapters.changes.operations.delete_group import DeleteGroup
-from ktui._adapters.changes.operations.delete_groups import DeleteGroupsOperation
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._tui.cli.changes.change_command import CONFIRMED
-from ktui._tui.cli.changes.run_change import change_cluster, check_confirmed_names
-from ktui._tui.cli.exits import run_command
+from ktui.adapters.changes.operations.delete_group import DeleteGroup
+from ktui.adapters.changes.operations.delete_groups import DeleteGroupsOperation
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.tui.cli.changes.change_command import CONFIRMED
+from ktui.tui.cli.changes.run_change import change_cluster, check_confirmed_names
+from ktui.tui.cli.exits import run_command
 
 
 def run_delete_command(target: ConnectionConfig, given: dict[str, Any]) -> None:

@@ -10,25 +10,25 @@ from typing import Any, Final
 
 import click
 
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.groups.availability import Availability
-from ktui._adapters.groups.history.events import GroupEvent, group_events, members_at
-from ktui._adapters.groups.history.lag import GroupHistory, read_history
-from ktui._adapters.groups.model import Member
-from ktui._adapters.live.oneshot import open_cluster, require_topics
-from ktui._adapters.parsing.timestamps import iso_utc, parse_timestamp_ms
-from ktui._adapters.polling.scope import ALL_TOPICS
-from ktui._tui.cli.exits import ExitCode, print_error
-from ktui._tui.cli.fitting.width import output_width
-from ktui._tui.cli.printing import print_json, print_text
-from ktui._tui.cli.text_table import table_lines
-from ktui._tui.text.sanitise import safe
-from ktui._tui.text.times import TimeFormatter
-from ktui._tui.tty.charset import Charset, detect_charset
-from ktui._tui.views.group_history import rows
-from ktui._tui.views.group_history.lag_chart import LagChartSize
-from ktui._widgets.charts.sparklines import Glyphs
-from ktui._widgets.text.cells import Line
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.groups.availability import Availability
+from ktui.adapters.groups.history.events import GroupEvent, group_events, members_at
+from ktui.adapters.groups.history.lag import GroupHistory, read_history
+from ktui.adapters.groups.model import Member
+from ktui.adapters.live.oneshot import open_cluster, require_topics
+from ktui.adapters.parsing.timestamps import iso_utc, parse_timestamp_ms
+from ktui.adapters.polling.scope import ALL_TOPICS
+from ktui.tui.cli.exits import ExitCode, print_error
+from ktui.tui.cli.fitting.width import output_width
+from ktui.tui.cli.printing import print_json, print_text
+from ktui.tui.cli.text_table import table_lines
+from ktui.tui.text.sanitise import safe
+from ktui.tui.text.times import TimeFormatter
+from ktui.tui.tty.charset import Charset, detect_charset
+from ktui.tui.views.group_history import rows
+from ktui.tui.views.group_history.lag_chart import LagChartSize
+from ktui.widgets.charts.sparklines import Glyphs
+from ktui.widgets.text.cells import Line
 
 Json = dict[str, Any]
 _CHART_ROWS: Final = 10

@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping
 from typing import Any
 
-from ktui._adapters.cluster.model import ReadFailure
-from ktui._adapters.groups.model import GroupDetail, GroupListing, GroupPartition, Member
-from ktui._tui.cli.cluster.status_json import fault_documents
+from ktui.adapters.cluster.model import ReadFailure
+from ktui.adapters.groups.model import GroupDetail, GroupListing, GroupPartition, Member
+from ktui.tui.cli.cluster.status_json import fault_documents
 
 Json = dict[str, Any]
 

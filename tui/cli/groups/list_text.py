@@ -5,13 +5,13 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Final
 
-from ktui._adapters.acls.model import quote_if_padded
-from ktui._adapters.groups.model import GroupDetail, GroupListing, LagStatus
-from ktui._tui.cells.group_cells import group_state, group_type_label, members_cell, state_cell
-from ktui._tui.cells.lag_cells import READING, lag_cell, time_lag_cell
-from ktui._tui.cli.text_table import table_lines
-from ktui._tui.text.formats import UNKNOWN
-from ktui._tui.text.sanitise import safe
+from ktui.adapters.acls.model import quote_if_padded
+from ktui.adapters.groups.model import GroupDetail, GroupListing, LagStatus
+from ktui.tui.cells.group_cells import group_state, group_type_label, members_cell, state_cell
+from ktui.tui.cells.lag_cells import READING, lag_cell, time_lag_cell
+from ktui.tui.cli.text_table import table_lines
+from ktui.tui.text.formats import UNKNOWN
+from ktui.tui.text.sanitise import safe
 
 _TITLES: Final = ("GROUP", "TYPE", "COORDINATOR", "STATE")
 _LAG_TITLES: Final = ("MEMBERS", "LAG", "TIME LAG")

@@ -5,25 +5,25 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Final
 
-from ktui._adapters.client.client import LinkPool
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.cluster.model import ClusterSnapshot, ReadFailure
-from ktui._adapters.common.errors import NoResponseError
-from ktui._adapters.common.formats import counted
-from ktui._adapters.groups.listing import GroupLister
-from ktui._adapters.groups.model import GroupDetail, GroupListing
-from ktui._adapters.groups.prefetch import GroupPrefetch
-from ktui._adapters.live.oneshot import require_topics
-from ktui._adapters.polling.scope import ALL_TOPICS, COORDINATORS
-from ktui._tui.cli.colour import supports_colour
-from ktui._tui.cli.csv_output import print_csv
-from ktui._tui.cli.exits import ExitCode, print_error, print_note
-from ktui._tui.cli.groups.json import list_document
-from ktui._tui.cli.groups.list_text import list_lines
-from ktui._tui.cli.groups.opening import open_for_groups
-from ktui._tui.cli.printing import print_json, print_lines, print_read_failures
-from ktui._tui.cli.saved_names import save_names
-from ktui._tui.text.internal_topics import no_groups_reason
+from ktui.adapters.client.client import LinkPool
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.cluster.model import ClusterSnapshot, ReadFailure
+from ktui.adapters.common.errors import NoResponseError
+from ktui.adapters.common.formats import counted
+from ktui.adapters.groups.listing import GroupLister
+from ktui.adapters.groups.model import GroupDetail, GroupListing
+from ktui.adapters.groups.prefetch import GroupPrefetch
+from ktui.adapters.live.oneshot import require_topics
+from ktui.adapters.polling.scope import ALL_TOPICS, COORDINATORS
+from ktui.tui.cli.colour import supports_colour
+from ktui.tui.cli.csv_output import print_csv
+from ktui.tui.cli.exits import ExitCode, print_error, print_note
+from ktui.tui.cli.groups.json import list_document
+from ktui.tui.cli.groups.list_text import list_lines
+from ktui.tui.cli.groups.opening import open_for_groups
+from ktui.tui.cli.printing import print_json, print_lines, print_read_failures
+from ktui.tui.cli.saved_names import save_names
+from ktui.tui.text.internal_topics import no_groups_reason
 
 _CSV_COLUMNS: Final = ("name", "type", "protocol", "coordinator", "state")
 _CSV_LAG_COLUMNS: Final = ("members", "lag", "behind_s", "status")
@@ -82,9 +82,9 @@ async def _fetch_groups_with_lag(
     pool: LinkPool, snapshot: ClusterSnapshot, prefetch: GroupPrefetch, timeout_s: float
 ) -> tuple[list[GroupListing], Mapping[str, GroupDetail], Sequence[ReadFailure]]:
     """Return all groups, their details including lag, and the read failures."""
-    from ktui._adapters.client.client import KafkaClient
-    from ktui._adapters.groups.oneshot import GroupReader
-    from ktui._adapters.mirror.checkpoints import mark_standby_groups
+    from ktui.adapters.client.client import KafkaClient
+    from ktui.adapters.groups.oneshot import GroupReader
+    from ktui.adapters.mirror.checkpoints import mark_standby_groups
 
     reader = GroupReader(pool, snapshot, timeout_s=timeout_s, prefetch=prefetch)
     groups = await _fetch_groups(reader)

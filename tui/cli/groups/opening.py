@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import AsyncIterator, Sequence
 from contextlib import asynccontextmanager
 
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.cluster.model import ClusterSnapshot
-from ktui._adapters.common.concurrency import in_background
-from ktui._adapters.groups.prefetch import GroupPrefetch
-from ktui._adapters.live.oneshot import OpenCluster, open_cluster
-from ktui._adapters.polling.scope import Scope
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.common.concurrency import in_background
+from ktui.adapters.groups.prefetch import GroupPrefetch
+from ktui.adapters.live.oneshot import OpenCluster, open_cluster
+from ktui.adapters.polling.scope import Scope
 
 
 @asynccontextmanager

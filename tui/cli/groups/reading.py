@@ -4,25 +4,25 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from ktui._adapters.client.client import KafkaClient
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.common.errors import NoResponseError
-from ktui._adapters.groups.availability import OFFLINE_FAILURE_KEY, Availability
-from ktui._adapters.groups.history.commit_patterns import CommitPatternReader
-from ktui._adapters.groups.listing import list_confirming_absence
-from ktui._adapters.groups.oneshot import GroupReader, offline_group_message
-from ktui._adapters.live.oneshot import require_topics
-from ktui._adapters.mirror.checkpoints import mark_standby_groups
-from ktui._adapters.polling.scope import COORDINATORS
-from ktui._tui.cli.colour import supports_colour
-from ktui._tui.cli.exits import ExitCode, print_error
-from ktui._tui.cli.groups.json import describe_document
-from ktui._tui.cli.groups.listing import require_response
-from ktui._tui.cli.groups.opening import open_for_groups
-from ktui._tui.cli.groups.text import describe_lines
-from ktui._tui.cli.printing import print_json, print_read_failures, print_text
-from ktui._tui.text.internal_topics import no_groups_reason
-from ktui._tui.text.sanitise import safe
+from ktui.adapters.client.client import KafkaClient
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.errors import NoResponseError
+from ktui.adapters.groups.availability import OFFLINE_FAILURE_KEY, Availability
+from ktui.adapters.groups.history.commit_patterns import CommitPatternReader
+from ktui.adapters.groups.listing import list_confirming_absence
+from ktui.adapters.groups.oneshot import GroupReader, offline_group_message
+from ktui.adapters.live.oneshot import require_topics
+from ktui.adapters.mirror.checkpoints import mark_standby_groups
+from ktui.adapters.polling.scope import COORDINATORS
+from ktui.tui.cli.colour import supports_colour
+from ktui.tui.cli.exits import ExitCode, print_error
+from ktui.tui.cli.groups.json import describe_document
+from ktui.tui.cli.groups.listing import require_response
+from ktui.tui.cli.groups.opening import open_for_groups
+from ktui.tui.cli.groups.text import describe_lines
+from ktui.tui.cli.printing import print_json, print_read_failures, print_text
+from ktui.tui.text.internal_topics import no_groups_reason
+from ktui.tui.text.sanitise import safe
 
 
 async def describe_groups(
@@ -82,7 +82,7 @@ def _print_missing(missing: Sequence[str], offline: Sequence[str], known: Sequen
     for name in offline:
         print_error(safe(offline_group_message(name)))
     if absent := [name for name in missing if name not in offline]:
-        from ktui._tui.cli.missing_names import missing_messages
+        from ktui.tui.cli.missing_names import missing_messages
 
         for message in missing_messages("Group", absent, known):
             print_error(message)

@@ -6,16 +6,16 @@ from collections.abc import Iterator, Mapping, Sequence
 from itertools import count, product
 from string import ascii_uppercase
 
-from ktui._adapters.groups.health import has_members
-from ktui._adapters.groups.model import GroupDetail
-from ktui._tui.cells.lag_cells import NONE
-from ktui._tui.cli.groups.list_text import resolve_placeholder
-from ktui._tui.cli.text_table import table_lines
-from ktui._tui.text.formats import UNKNOWN
-from ktui._tui.tty.charset import Charset, detect_charset
-from ktui._tui.views.groups import group_rows
-from ktui._widgets.tables.rows import Row
-from ktui._widgets.text.cells import Align, ColumnSpec, plain
+from ktui.adapters.groups.health import has_members
+from ktui.adapters.groups.model import GroupDetail
+from ktui.tui.cells.lag_cells import NONE
+from ktui.tui.cli.groups.list_text import resolve_placeholder
+from ktui.tui.cli.text_table import table_lines
+from ktui.tui.text.formats import UNKNOWN
+from ktui.tui.tty.charset import Charset, detect_charset
+from ktui.tui.views.groups import group_rows
+from ktui.widgets.tables.rows import Row
+from ktui.widgets.text.cells import Align, ColumnSpec, plain
 
 _Table = dict[str, list[str]]
 _NUMBERS = [

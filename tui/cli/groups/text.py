@@ -6,21 +6,21 @@ import re
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Final
 
-from ktui._adapters.acls.model import quote_if_padded
-from ktui._adapters.cluster.topics import UNKNOWN_SETTINGS, TopicSettings
-from ktui._adapters.groups.health import has_members
-from ktui._adapters.groups.model import GroupDetail, GroupListing
-from ktui._tui.cells.group_cells import group_type_label, state_cell
-from ktui._tui.cells.lag_cells import NO_MEMBERS
-from ktui._tui.cli.fitting.width import output_width
-from ktui._tui.cli.groups.list_text import resolve_placeholder
-from ktui._tui.cli.groups.terminal_text import terminal_tables
-from ktui._tui.cli.text_table import table_lines
-from ktui._tui.text.sanitise import safe
-from ktui._tui.views.groups import group_rows as rows
-from ktui._tui.views.groups.notes import TopicRetention
-from ktui._widgets.tables.rows import Row
-from ktui._widgets.text.cells import ColumnSpec, TextRun, as_line
+from ktui.adapters.acls.model import quote_if_padded
+from ktui.adapters.cluster.topics import UNKNOWN_SETTINGS, TopicSettings
+from ktui.adapters.groups.health import has_members
+from ktui.adapters.groups.model import GroupDetail, GroupListing
+from ktui.tui.cells.group_cells import group_type_label, state_cell
+from ktui.tui.cells.lag_cells import NO_MEMBERS
+from ktui.tui.cli.fitting.width import output_width
+from ktui.tui.cli.groups.list_text import resolve_placeholder
+from ktui.tui.cli.groups.terminal_text import terminal_tables
+from ktui.tui.cli.text_table import table_lines
+from ktui.tui.text.sanitise import safe
+from ktui.tui.views.groups import group_rows as rows
+from ktui.tui.views.groups.notes import TopicRetention
+from ktui.widgets.tables.rows import Row
+from ktui.widgets.text.cells import ColumnSpec, TextRun, as_line
 
 _UNMEASURED: Final = re.compile(r"   (?:trend|catch-up|status) (?:\?|(?=   |$))")
 """The figures that need --rates. They are blank while a leader is unreachable."""

@@ -7,26 +7,26 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import Any
 
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.client.connections.guarded_profiles import with_masks
-from ktui._adapters.common.masking import Masks
-from ktui._adapters.groups.causes.facts import GroupFacts
-from ktui._adapters.groups.causes.finding import Finding, OpenTransactionEvidence
-from ktui._adapters.groups.causes.inconclusive import MAX_INSPECTION_S
-from ktui._adapters.groups.causes.rules import diagnose_lag
-from ktui._adapters.live.oneshot import open_cluster, require_topics
-from ktui._adapters.mirror.inspection import StandbyAwareInspection
-from ktui._adapters.parsing.timestamps import iso_utc
-from ktui._tui.cli.exits import ExitCode, print_error
-from ktui._tui.cli.fitting.prose import wrap
-from ktui._tui.cli.fitting.width import output_width
-from ktui._tui.cli.guarded_clusters import with_known_profiles
-from ktui._tui.cli.printing import print_json, print_text
-from ktui._tui.exports.record_json import bytes_to_json
-from ktui._tui.text.formats import age
-from ktui._tui.text.internal_topics import no_groups_reason
-from ktui._tui.text.sanitise import safe
-from ktui._tui.views.causes.explanations import (
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.connections.guarded_profiles import with_masks
+from ktui.adapters.common.masking import Masks
+from ktui.adapters.groups.causes.facts import GroupFacts
+from ktui.adapters.groups.causes.finding import Finding, OpenTransactionEvidence
+from ktui.adapters.groups.causes.inconclusive import MAX_INSPECTION_S
+from ktui.adapters.groups.causes.rules import diagnose_lag
+from ktui.adapters.live.oneshot import open_cluster, require_topics
+from ktui.adapters.mirror.inspection import StandbyAwareInspection
+from ktui.adapters.parsing.timestamps import iso_utc
+from ktui.tui.cli.exits import ExitCode, print_error
+from ktui.tui.cli.fitting.prose import wrap
+from ktui.tui.cli.fitting.width import output_width
+from ktui.tui.cli.guarded_clusters import with_known_profiles
+from ktui.tui.cli.printing import print_json, print_text
+from ktui.tui.exports.record_json import bytes_to_json
+from ktui.tui.text.formats import age
+from ktui.tui.text.internal_topics import no_groups_reason
+from ktui.tui.text.sanitise import safe
+from ktui.tui.views.causes.explanations import (
     TITLES,
     caveats_of,
     explain_finding,

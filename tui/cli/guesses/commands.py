@@ -10,8 +10,8 @@ from typing import Final, NoReturn, cast
 
 import click
 
-from ktui._tui.cli.guesses.errors import address_hint, is_profile
-from ktui._tui.cli.guesses.vocabulary import (
+from ktui.tui.cli.guesses.errors import address_hint, is_profile
+from ktui.tui.cli.guesses.vocabulary import (
     ACTION_FLAGS,
     LIST_VERBS,
     NAMESPACES,
@@ -20,9 +20,9 @@ from ktui._tui.cli.guesses.vocabulary import (
     READ_VERBS,
     SAME_COMMANDS,
 )
-from ktui._tui.cli.kafka_hints import equivalent_hint
-from ktui._tui.cli.screens import SCREENS, SYNONYMS
-from ktui._tui.cli.suggestions import CHANGE_VERBS, did_you_mean, unknown_command_message
+from ktui.tui.cli.kafka_hints import equivalent_hint
+from ktui.tui.cli.screens import SCREENS, SYNONYMS
+from ktui.tui.cli.suggestions import CHANGE_VERBS, did_you_mean, unknown_command_message
 
 _LONGEST_PHRASE: Final = 3
 _NAMING_FLAGS: Final = frozenset({"--topic", "-t", "--group", "-g", "--id", "--name", "--subject"})

@@ -10,10 +10,10 @@ from typing import Final
 
 import click
 
-from ktui._adapters.common.errors import ConfigError
-from ktui._tui.cli.examples import EXAMPLES
-from ktui._tui.cli.option_help import with_limits_in_words
-from ktui._tui.cli.suggestions import GUARD_OPTIONS
+from ktui.adapters.common.errors import ConfigError
+from ktui.tui.cli.examples import EXAMPLES
+from ktui.tui.cli.option_help import with_limits_in_words
+from ktui.tui.cli.suggestions import GUARD_OPTIONS
 
 _ADDRESS: Final = re.compile(r"localhost|[\d.]{7,15}|\S{1,255}:\d{3,5}")
 _OPTION_SIMILARITY: Final = 0.7
@@ -85,7 +85,7 @@ def address_hint(word: str) -> str | None:
 
 def is_profile(name: str) -> bool:
     """Return whether `config.toml` can be read and has this profile."""
-    from ktui._tui.profiles.config import read_config
+    from ktui.tui.profiles.config import read_config
 
     try:
         return name in read_config().profiles

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 import click
 
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._tui.cli.exits import run_command
-from ktui._tui.cli.help_pages import CommandGroup
-from ktui._tui.cli.options import connection_options
-from ktui._tui.cli.repeated_options import StrictCommand
-from ktui._tui.cli.two_clusters import resolve_clusters, source_and_target_options
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.tui.cli.exits import run_command
+from ktui.tui.cli.help_pages import CommandGroup
+from ktui.tui.cli.options import connection_options
+from ktui.tui.cli.repeated_options import StrictCommand
+from ktui.tui.cli.two_clusters import resolve_clusters, source_and_target_options
 
 
 @click.group(cls=CommandGroup)
@@ -32,7 +32,7 @@ def status(
     Exits 1 if a flow has stopped, has a failed task or has lost records, 2 if a check could not run or there is no
     flow, and otherwise 0.
     """
-    from ktui._tui.cli.mirror.status import show_status
+    from ktui.tui.cli.mirror.status import show_status
 
     clusters = resolve_clusters(target, source_profile, target_profile)
     run_command(lambda: show_status(*clusters, as_json=as_json))

@@ -7,19 +7,19 @@ from contextlib import AsyncExitStack
 from dataclasses import replace
 from typing import Any
 
-from ktui._adapters.common.concurrency import gather_pair
-from ktui._adapters.common.errors import AdapterError, WrongClusterError
-from ktui._adapters.live.sides import open_side
-from ktui._adapters.mirror.check import MirrorCheck
-from ktui._adapters.mirror.model import Flow, MirroredTopic, MirrorReport, Readiness, StandbyGroup
-from ktui._adapters.topic_diff.side import Side
-from ktui._tui.cli.colour import colourise, supports_colour
-from ktui._tui.cli.exits import ExitCode, print_error
-from ktui._tui.cli.printing import print_json, print_text
-from ktui._tui.cli.text_table import table_lines
-from ktui._tui.cli.two_clusters import NamedCluster, open_named
-from ktui._tui.text import mirror as words
-from ktui._tui.text.sanitise import safe
+from ktui.adapters.common.concurrency import gather_pair
+from ktui.adapters.common.errors import AdapterError, WrongClusterError
+from ktui.adapters.live.sides import open_side
+from ktui.adapters.mirror.check import MirrorCheck
+from ktui.adapters.mirror.model import Flow, MirroredTopic, MirrorReport, Readiness, StandbyGroup
+from ktui.adapters.topic_diff.side import Side
+from ktui.tui.cli.colour import colourise, supports_colour
+from ktui.tui.cli.exits import ExitCode, print_error
+from ktui.tui.cli.printing import print_json, print_text
+from ktui.tui.cli.text_table import table_lines
+from ktui.tui.cli.two_clusters import NamedCluster, open_named
+from ktui.tui.text import mirror as words
+from ktui.tui.text.sanitise import safe
 
 
 async def show_status(source: NamedCluster | None, target: NamedCluster, *, as_json: bool) -> int:

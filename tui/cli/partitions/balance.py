@@ -10,22 +10,22 @@ from typing import Any, Final, NoReturn
 
 import click
 
-from ktui._adapters.changes.executor import ChangeExecutor
-from ktui._adapters.changes.guard import GuardName
-from ktui._adapters.changes.operations.balance import BalanceDisks, BalanceDisksOperation
-from ktui._adapters.changes.operations.cancel_balance import CancelBalance
-from ktui._adapters.changes.operations.resume_balance import ResumeBalance, ResumeBalanceOperation
-from ktui._adapters.changes.plan import ChangePlan
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.common.errors import NothingToDoError
-from ktui._adapters.live.oneshot import open_cluster, require_topics
-from ktui._tui.cli.changes.change_command import is_given, parse_field_values
-from ktui._tui.cli.changes.run_change import print_plan_notes, report_outcome
-from ktui._tui.cli.exits import ExitCode, print_error, print_note, run_command
-from ktui._tui.cli.partitions.balance_output import plan_document, print_plan, save_plan
-from ktui._tui.cli.partitions.balance_progress import PlanningProgress, RunProgress
-from ktui._tui.cli.printing import print_change_result, print_json
-from ktui._tui.text.sanitise import safe
+from ktui.adapters.changes.executor import ChangeExecutor
+from ktui.adapters.changes.guard import GuardName
+from ktui.adapters.changes.operations.balance import BalanceDisks, BalanceDisksOperation
+from ktui.adapters.changes.operations.cancel_balance import CancelBalance
+from ktui.adapters.changes.operations.resume_balance import ResumeBalance, ResumeBalanceOperation
+from ktui.adapters.changes.plan import ChangePlan
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.errors import NothingToDoError
+from ktui.adapters.live.oneshot import open_cluster, require_topics
+from ktui.tui.cli.changes.change_command import is_given, parse_field_values
+from ktui.tui.cli.changes.run_change import print_plan_notes, report_outcome
+from ktui.tui.cli.exits import ExitCode, print_error, print_note, run_command
+from ktui.tui.cli.partitions.balance_output import plan_document, print_plan, save_plan
+from ktui.tui.cli.partitions.balance_progress import PlanningProgress, RunProgress
+from ktui.tui.cli.printing import print_change_result, print_json
+from ktui.tui.text.sanitise import safe
 
 _PLANNING_OPTIONS: Final = {"below": "--below", "to_brokers": "--to-broker", "plan_file": "--save-plan"}
 _PACE_OPTIONS: Final = {"limit": "--limit", "throttle": "--throttle", "moves_per_broker": "--max-moves"}

@@ -8,18 +8,18 @@ from dataclasses import asdict
 from pathlib import Path
 from typing import Final
 
-from ktui._adapters.changes.operations.balance import BalanceDisks
-from ktui._adapters.changes.operations.cancel_balance import CancelBalance
-from ktui._adapters.changes.operations.resume_balance import ResumeBalance
-from ktui._adapters.changes.plan import ChangePlan
-from ktui._adapters.changes.reassignments.balance_operation import copied_bytes, estimate_seconds
-from ktui._adapters.changes.reassignments.reassignment_file import format_reassignment_file
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.placement.model import BrokerUsage, Move
-from ktui._tui.cli.changes.drawing import print_disk_chart, print_drawing
-from ktui._tui.cli.printing import print_lines, print_text
-from ktui._tui.text.moves import move_lines
-from ktui._tui.text.sanitise import safe
+from ktui.adapters.changes.operations.balance import BalanceDisks
+from ktui.adapters.changes.operations.cancel_balance import CancelBalance
+from ktui.adapters.changes.operations.resume_balance import ResumeBalance
+from ktui.adapters.changes.plan import ChangePlan
+from ktui.adapters.changes.reassignments.balance_operation import copied_bytes, estimate_seconds
+from ktui.adapters.changes.reassignments.reassignment_file import format_reassignment_file
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.placement.model import BrokerUsage, Move
+from ktui.tui.cli.changes.drawing import print_disk_chart, print_drawing
+from ktui.tui.cli.printing import print_lines, print_text
+from ktui.tui.text.moves import move_lines
+from ktui.tui.text.sanitise import safe
 
 _MAX_LISTED_MOVES: Final = 10
 _PLAN_START: Final = re.compile(rb'\s*\{\s*("version"\s*:\s*1\s*,\s*)?"partitions"\s*:\s*\[')

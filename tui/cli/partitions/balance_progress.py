@@ -9,10 +9,10 @@ import time
 from collections.abc import Callable
 from typing import Final, Self
 
-from ktui._adapters.changes.plan import ChangeProgress, ChangeStage
-from ktui._tui.cli.exits import print_error
-from ktui._tui.cli.progress_line import ProgressLine
-from ktui._tui.text.sanitise import safe
+from ktui.adapters.changes.plan import ChangeProgress, ChangeStage
+from ktui.tui.cli.exits import print_error
+from ktui.tui.cli.progress_line import ProgressLine
+from ktui.tui.text.sanitise import safe
 
 LOG_INTERVAL_S: Final = 30.0
 """The time between two progress lines in a log."""

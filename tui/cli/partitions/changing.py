@@ -10,28 +10,28 @@ from typing import Any
 
 import click
 
-from ktui._adapters.changes.operations.cancel_reassignment import CancelReassignment
-from ktui._adapters.changes.operations.clear_throttle import ClearThrottle
-from ktui._adapters.changes.operations.elect_leaders import ElectLeaders
-from ktui._adapters.changes.operations.reassign import Reassign, ReassignOperation
-from ktui._adapters.changes.reassignments.partition_selection import electable_partitions, selected_partitions
-from ktui._adapters.changes.reassignments.progress import fetch_reassignments
-from ktui._adapters.changes.reassignments.request import (
+from ktui.adapters.changes.operations.cancel_reassignment import CancelReassignment
+from ktui.adapters.changes.operations.clear_throttle import ClearThrottle
+from ktui.adapters.changes.operations.elect_leaders import ElectLeaders
+from ktui.adapters.changes.operations.reassign import Reassign, ReassignOperation
+from ktui.adapters.changes.reassignments.partition_selection import electable_partitions, selected_partitions
+from ktui.adapters.changes.reassignments.progress import fetch_reassignments
+from ktui.adapters.changes.reassignments.request import (
     ChosenPartitions,
     ReassignmentRequest,
     parse_partitions,
 )
-from ktui._adapters.changes.topic_checks import require_topic
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.client.types import TopicPartition
-from ktui._adapters.common.errors import NothingToDoError
-from ktui._adapters.live.oneshot import open_cluster, require_topics
-from ktui._tui.cli.change_report import current_report
-from ktui._tui.cli.changes.change_command import CONFIRMED, parse_field_values
-from ktui._tui.cli.changes.run_change import execute_change, print_message, show_plan
-from ktui._tui.cli.exits import ExitCode, print_error, print_note, run_command
-from ktui._tui.cli.partitions.balance import execute_run
-from ktui._tui.cli.partitions.unclean import handle_unclean
+from ktui.adapters.changes.topic_checks import require_topic
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.common.errors import NothingToDoError
+from ktui.adapters.live.oneshot import open_cluster, require_topics
+from ktui.tui.cli.change_report import current_report
+from ktui.tui.cli.changes.change_command import CONFIRMED, parse_field_values
+from ktui.tui.cli.changes.run_change import execute_change, print_message, show_plan
+from ktui.tui.cli.exits import ExitCode, print_error, print_note, run_command
+from ktui.tui.cli.partitions.balance import execute_run
+from ktui.tui.cli.partitions.unclean import handle_unclean
 
 
 def handle_elect(target: ConnectionConfig, given: dict[str, Any]) -> None:

@@ -6,13 +6,13 @@ from typing import Any, Final
 
 import click
 
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._tui.cli.changes.change_command import CONFIRMED, ChangeCommand
-from ktui._tui.cli.csv_output import csv_option
-from ktui._tui.cli.exits import run_command
-from ktui._tui.cli.help_pages import CommandGroup
-from ktui._tui.cli.options import connection_options, dry_run_option, require_address
-from ktui._tui.cli.repeated_options import StrictCommand
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.tui.cli.changes.change_command import CONFIRMED, ChangeCommand
+from ktui.tui.cli.csv_output import csv_option
+from ktui.tui.cli.exits import run_command
+from ktui.tui.cli.help_pages import CommandGroup
+from ktui.tui.cli.options import connection_options, dry_run_option, require_address
+from ktui.tui.cli.repeated_options import StrictCommand
 
 _STATES: Final = (
     "offline", "under-min-isr", "stalled", "not-responding", "at-min-isr", "under-replicated", "reassigning",
@@ -25,7 +25,7 @@ class _StateChoice(click.Choice):  # type: ignore[type-arg]
     """A state by its name, or as the table prints it, such as `at min ISR`."""
 
     def convert(self, value: Any, param: click.Parameter | None, ctx: click.Context | None) -> Any:
-        from ktui._tui.text.partition_states import STATE_TEXTS
+        from ktui.tui.text.partition_states import STATE_TEXTS
 
         printed = {run.text.lower(): state.value for state, run in STATE_TEXTS.items()}
         return super().convert(printed.get(value.lower(), value), param, ctx)
@@ -75,7 +75,7 @@ def _list_partitions(target: ConnectionConfig, *, as_json: bool, as_csv: bool, *
     A TOPIC can contain the wildcards * and ?. A partition must match all of the filters. For offsets, use 'ktui topic
     describe'.
     """
-    from ktui._tui.cli.partitions.listing import PartitionFilter, list_partitions
+    from ktui.tui.cli.partitions.listing import PartitionFilter, list_partitions
 
     require_address(target)
     sets = (frozenset(given[name]) for name in ("brokers", "leaders", "states"))
@@ -187,9 +187,9 @@ def show_reassignments(
     target: ConnectionConfig, *, clear_throttle: bool, as_json: bool, as_csv: bool
 ) -> None:
     """Show the progress of running reassignments."""
-    from ktui._tui.cli.change_report import current_report
-    from ktui._tui.cli.partitions.changing import clear_throttle as clear
-    from ktui._tui.cli.partitions.reading import show_reassignments
+    from ktui.tui.cli.change_report import current_report
+    from ktui.tui.cli.partitions.changing import clear_throttle as clear
+    from ktui.tui.cli.partitions.reading import show_reassignments
 
     if clear_throttle and as_json:
         current_report().use_json()

@@ -7,34 +7,34 @@ from fnmatch import fnmatchcase
 from itertools import chain, islice
 from typing import Final, NamedTuple
 
-from ktui._adapters.client.connections.blocking.policy import Role
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.cluster.model import ClusterSnapshot
-from ktui._adapters.cluster.partition_states import State, described_partitions, partition_state, states_of
-from ktui._adapters.cluster.partitions import Column, Partition, column
-from ktui._adapters.cluster.problems.stalls import Stalls
-from ktui._adapters.cluster.replica_sets import lookup_replicas
-from ktui._adapters.cluster.topics import Topic
-from ktui._adapters.live.oneshot import open_cluster
-from ktui._adapters.polling.scope import WHOLE_CLUSTER
-from ktui._tui.cli.cluster.partition_table import (
+from ktui.adapters.client.connections.blocking.policy import Role
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.cluster.partition_states import State, described_partitions, partition_state, states_of
+from ktui.adapters.cluster.partitions import Column, Partition, column
+from ktui.adapters.cluster.problems.stalls import Stalls
+from ktui.adapters.cluster.replica_sets import lookup_replicas
+from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.live.oneshot import open_cluster
+from ktui.adapters.polling.scope import WHOLE_CLUSTER
+from ktui.tui.cli.cluster.partition_table import (
     NUMBER_TITLES,
     TITLES,
     format_broker_ids,
     partition_cells,
     partition_table,
 )
-from ktui._tui.cli.cluster.status_json import Json
-from ktui._tui.cli.colour import supports_colour
-from ktui._tui.cli.csv_output import print_csv
-from ktui._tui.cli.exits import ExitCode, print_error
-from ktui._tui.cli.partitions.streaming import print_json_list, streamed_table_lines
-from ktui._tui.cli.printing import print_lines
-from ktui._tui.cli.saved_names import save_topics
-from ktui._tui.cli.topics.json import list_document
-from ktui._tui.cli.topics.snapshot import print_caveats, read_snapshot
-from ktui._tui.text.partition_states import STATE_TEXTS
-from ktui._tui.text.sanitise import safe
+from ktui.tui.cli.cluster.status_json import Json
+from ktui.tui.cli.colour import supports_colour
+from ktui.tui.cli.csv_output import print_csv
+from ktui.tui.cli.exits import ExitCode, print_error
+from ktui.tui.cli.partitions.streaming import print_json_list, streamed_table_lines
+from ktui.tui.cli.printing import print_lines
+from ktui.tui.cli.saved_names import save_topics
+from ktui.tui.cli.topics.json import list_document
+from ktui.tui.cli.topics.snapshot import print_caveats, read_snapshot
+from ktui.tui.text.partition_states import STATE_TEXTS
+from ktui.tui.text.sanitise import safe
 
 MAX_FITTED_ROWS: Final = 2_000
 """Fitting a table to the terminal needs all of its rows in memory, so a longer one has fixed columns."""
@@ -110,7 +110,7 @@ def _missing_name_errors(
 ) -> Iterator[str]:
     """Yield an error for each topic or broker that does not exist, so that a typo does not look like no partitions."""
     if missing := [each for each in wanted.topics if not any(fnmatchcase(one.name, each) for one in topics)]:
-        from ktui._tui.cli.missing_names import missing_messages
+        from ktui.tui.cli.missing_names import missing_messages
 
         yield from missing_messages("Topic", missing, [topic.name for topic in snapshot.topics])
     for broker in sorted(wanted.brokers | wanted.leaders):

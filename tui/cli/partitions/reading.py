@@ -5,23 +5,23 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any, Final
 
-from ktui._adapters.changes.reassignments.batched.journal_file import unfinished_run_notes
-from ktui._adapters.changes.reassignments.progress import ReassignmentProgress, fetch_reassignment_progress
-from ktui._adapters.changes.reassignments.throttle import (
+from ktui.adapters.changes.reassignments.batched.journal_file import unfinished_run_notes
+from ktui.adapters.changes.reassignments.progress import ReassignmentProgress, fetch_reassignment_progress
+from ktui.adapters.changes.reassignments.throttle import (
     CLEAR_THROTTLE_COMMAND,
     ThrottleStatus,
     fetch_throttle_status,
 )
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.live.oneshot import open_cluster
-from ktui._tui.cli.changes.run_change import print_message
-from ktui._tui.cli.csv_output import print_csv
-from ktui._tui.cli.exits import ExitCode, print_error
-from ktui._tui.cli.printing import print_json, print_lines
-from ktui._tui.cli.text_table import table_lines
-from ktui._tui.text.formats import ids, size_with_unit
-from ktui._tui.text.reassignment_progress import progress_text
-from ktui._tui.text.sanitise import safe
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.live.oneshot import open_cluster
+from ktui.tui.cli.changes.run_change import print_message
+from ktui.tui.cli.csv_output import print_csv
+from ktui.tui.cli.exits import ExitCode, print_error
+from ktui.tui.cli.printing import print_json, print_lines
+from ktui.tui.cli.text_table import table_lines
+from ktui.tui.text.formats import ids, size_with_unit
+from ktui.tui.text.reassignment_progress import progress_text
+from ktui.tui.text.sanitise import safe
 
 _CSV_COLUMNS: Final = ("topic", "partition", "replicas", "adding", "removing", "copied_bytes", "total_bytes")
 

@@ -7,10 +7,10 @@ from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from itertools import islice
 from typing import Final
 
-from ktui._tui.cli.colour import colourise
-from ktui._tui.cli.fitting.layout import GAP
-from ktui._tui.cli.printing import print_lines
-from ktui._widgets.text.cells import Tone
+from ktui.tui.cli.colour import colourise
+from ktui.tui.cli.fitting.layout import GAP
+from ktui.tui.cli.printing import print_lines
+from ktui.widgets.text.cells import Tone
 
 _BATCH: Final = 500
 

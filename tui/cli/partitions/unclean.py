@@ -6,15 +6,15 @@ from typing import Any, NoReturn
 
 import click
 
-from ktui._adapters.changes.operations.elect_unclean import ElectUnclean, forecast_documents
-from ktui._adapters.changes.reassignments.request import parse_partitions
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.common.errors import NothingToDoError
-from ktui._adapters.live.oneshot import open_cluster
-from ktui._tui.cli.changes.change_command import CONFIRMED
-from ktui._tui.cli.changes.run_change import execute_change, print_message, print_plan_notes
-from ktui._tui.cli.exits import ExitCode, print_error, run_command
-from ktui._tui.cli.printing import print_change_result, print_json
+from ktui.adapters.changes.operations.elect_unclean import ElectUnclean, forecast_documents
+from ktui.adapters.changes.reassignments.request import parse_partitions
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.errors import NothingToDoError
+from ktui.adapters.live.oneshot import open_cluster
+from ktui.tui.cli.changes.change_command import CONFIRMED
+from ktui.tui.cli.changes.run_change import execute_change, print_message, print_plan_notes
+from ktui.tui.cli.exits import ExitCode, print_error, run_command
+from ktui.tui.cli.printing import print_change_result, print_json
 
 
 def handle_unclean(target: ConnectionConfig, given: dict[str, Any]) -> NoReturn:

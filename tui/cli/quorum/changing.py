@@ -4,20 +4,20 @@ from __future__ import annotations
 
 from typing import Any
 
-from ktui._adapters.changes.guard import GuardName
-from ktui._adapters.changes.operations.add_voter import AddVoterOperation
-from ktui._adapters.changes.operations.remove_voter import RemoveVoterOperation
-from ktui._adapters.changes.plan import ChangePlan
-from ktui._adapters.changes.quorum.listeners import format_listeners
-from ktui._adapters.changes.quorum.voter_operation import VoterChange, VoterOperation
-from ktui._adapters.changes.quorum.voter_set import VoterSet
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.live.oneshot import open_cluster
-from ktui._adapters.polling.scope import CHANGE
-from ktui._tui.cli.changes.change_command import parse_field_values
-from ktui._tui.cli.changes.run_change import execute_change, print_message, print_plan_notes
-from ktui._tui.cli.exits import ExitCode, print_error, run_command
-from ktui._tui.cli.printing import print_change_result, print_json
+from ktui.adapters.changes.guard import GuardName
+from ktui.adapters.changes.operations.add_voter import AddVoterOperation
+from ktui.adapters.changes.operations.remove_voter import RemoveVoterOperation
+from ktui.adapters.changes.plan import ChangePlan
+from ktui.adapters.changes.quorum.listeners import format_listeners
+from ktui.adapters.changes.quorum.voter_operation import VoterChange, VoterOperation
+from ktui.adapters.changes.quorum.voter_set import VoterSet
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.live.oneshot import open_cluster
+from ktui.adapters.polling.scope import CHANGE
+from ktui.tui.cli.changes.change_command import parse_field_values
+from ktui.tui.cli.changes.run_change import execute_change, print_message, print_plan_notes
+from ktui.tui.cli.exits import ExitCode, print_error, run_command
+from ktui.tui.cli.printing import print_change_result, print_json
 
 
 def handle_add(target: ConnectionConfig, given: dict[str, Any]) -> None:

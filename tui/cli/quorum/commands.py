@@ -4,12 +4,12 @@ from __future__ import annotations
 
 import click
 
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._tui.cli.changes.change_command import ChangeCommand
-from ktui._tui.cli.exits import run_command
-from ktui._tui.cli.help_pages import CommandGroup
-from ktui._tui.cli.options import connection_options, require_address
-from ktui._tui.cli.repeated_options import StrictCommand
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.tui.cli.changes.change_command import ChangeCommand
+from ktui.tui.cli.exits import run_command
+from ktui.tui.cli.help_pages import CommandGroup
+from ktui.tui.cli.options import connection_options, require_address
+from ktui.tui.cli.repeated_options import StrictCommand
 
 
 @click.group(cls=CommandGroup)
@@ -25,7 +25,7 @@ def describe(target: ConnectionConfig, *, as_json: bool) -> None:
 
     A controller that has a new disk is listed twice, followed by the commands that make it a voter again.
     """
-    from ktui._tui.cli.quorum.reading import describe_quorum
+    from ktui.tui.cli.quorum.reading import describe_quorum
 
     require_address(target)
     run_command(lambda: describe_quorum(target, as_json=as_json))

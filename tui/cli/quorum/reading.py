@@ -4,23 +4,23 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from ktui._adapters.changes.quorum.voter_operation import STATIC_QUORUM
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.cluster.model import ClusterSnapshot, Mode, Quorum, QuorumReplica
-from ktui._adapters.cluster.problems.controllers import check_controllers
-from ktui._adapters.cluster.problems.node_states import NodeHealth, observer_health, voter_health
-from ktui._adapters.cluster.problems.quorum_replicas import is_dynamic
-from ktui._adapters.live.oneshot import open_cluster
-from ktui._adapters.polling.scope import Scope
-from ktui._tui.cli.exits import ExitCode, print_error, print_note
-from ktui._tui.cli.printing import print_json, print_text
-from ktui._tui.cli.text_table import table_lines
-from ktui._tui.problems.commands import next_command
-from ktui._tui.problems.descriptions import problem_title, shell_step
-from ktui._tui.text.formats import UNKNOWN, number
-from ktui._tui.text.node_states import node_label
-from ktui._tui.text.quorum_lag import majority_status
-from ktui._tui.text.sanitise import safe
+from ktui.adapters.changes.quorum.voter_operation import STATIC_QUORUM
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.cluster.model import ClusterSnapshot, Mode, Quorum, QuorumReplica
+from ktui.adapters.cluster.problems.controllers import check_controllers
+from ktui.adapters.cluster.problems.node_states import NodeHealth, observer_health, voter_health
+from ktui.adapters.cluster.problems.quorum_replicas import is_dynamic
+from ktui.adapters.live.oneshot import open_cluster
+from ktui.adapters.polling.scope import Scope
+from ktui.tui.cli.exits import ExitCode, print_error, print_note
+from ktui.tui.cli.printing import print_json, print_text
+from ktui.tui.cli.text_table import table_lines
+from ktui.tui.problems.commands import next_command
+from ktui.tui.problems.descriptions import problem_title, shell_step
+from ktui.tui.text.formats import UNKNOWN, number
+from ktui.tui.text.node_states import node_label
+from ktui.tui.text.quorum_lag import majority_status
+from ktui.tui.text.sanitise import safe
 
 _TITLES = ("ID", "ROLE", "STATE", "LOG END", "LAG", "DIRECTORY ID", "ADDRESS")
 

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 import click
 
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._tui.cli.changes.change_command import ChangeCommand
-from ktui._tui.cli.csv_output import csv_option
-from ktui._tui.cli.exits import run_command
-from ktui._tui.cli.help_pages import CommandGroup
-from ktui._tui.cli.options import connection_options, require_address
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.tui.cli.changes.change_command import ChangeCommand
+from ktui.tui.cli.csv_output import csv_option
+from ktui.tui.cli.exits import run_command
+from ktui.tui.cli.help_pages import CommandGroup
+from ktui.tui.cli.options import connection_options, require_address
 
 
 @click.group(cls=CommandGroup)
@@ -23,7 +23,7 @@ def quota() -> None:
 @connection_options
 def list_quotas(target: ConnectionConfig, *, as_json: bool, as_csv: bool) -> None:
     """List the quotas of users, client IDs and IP addresses."""
-    from ktui._tui.cli.quotas.reading import list_quotas
+    from ktui.tui.cli.quotas.reading import list_quotas
 
     require_address(target)
     run_command(lambda: list_quotas(target, as_json=as_json, as_csv=as_csv))

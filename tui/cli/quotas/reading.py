@@ -4,16 +4,16 @@ from __future__ import annotations
 
 from typing import Any, Final
 
-from ktui._adapters.acls.model import Quota
-from ktui._adapters.acls.queries import fetch_quotas
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.live.oneshot import open_cluster
-from ktui._adapters.polling.scope import BROKERS
-from ktui._tui.cli.csv_output import print_csv
-from ktui._tui.cli.exits import ExitCode
-from ktui._tui.cli.printing import print_json, print_lines
-from ktui._tui.cli.text_table import screen_table_lines
-from ktui._tui.views.quotas.rows import QUOTA_COLUMNS, quota_rows
+from ktui.adapters.acls.model import Quota
+from ktui.adapters.acls.queries import fetch_quotas
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.live.oneshot import open_cluster
+from ktui.adapters.polling.scope import BROKERS
+from ktui.tui.cli.csv_output import print_csv
+from ktui.tui.cli.exits import ExitCode
+from ktui.tui.cli.printing import print_json, print_lines
+from ktui.tui.cli.text_table import screen_table_lines
+from ktui.tui.views.quotas.rows import QUOTA_COLUMNS, quota_rows
 
 _ENTITY_TYPES: Final = ("user", "client-id", "ip")
 

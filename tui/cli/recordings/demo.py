@@ -7,12 +7,12 @@ from typing import Any
 
 import click
 
-from ktui._tui.cli.help_pages import CliCommand
-from ktui._tui.cli.log import start_log
-from ktui._tui.cli.log_options import log_options
-from ktui._tui.cli.options import ascii_option
-from ktui._tui.cli.param_types import Speed
-from ktui._tui.cli.screens import RECORDED
+from ktui.tui.cli.help_pages import CliCommand
+from ktui.tui.cli.log import start_log
+from ktui.tui.cli.log_options import log_options
+from ktui.tui.cli.options import ascii_option
+from ktui.tui.cli.param_types import Speed
+from ktui.tui.cli.screens import RECORDED
 
 
 @click.command(cls=CliCommand)
@@ -34,9 +34,9 @@ def demo(**given: Any) -> int:
     repeats until you quit. Without a terminal, ktui prints the final cluster status instead.
     """
     start_log(given["log_file"], given["log_level"])
-    from ktui._adapters import recordings
-    from ktui._adapters.recordings.recording import Recording
-    from ktui._tui.cli.recordings.replay import play
+    from ktui.adapters import recordings
+    from ktui.adapters.recordings.recording import Recording
+    from ktui.tui.cli.recordings.replay import play
 
     path = Path(recordings.__file__).with_name("demo.ktui")
     return play(Recording(path), given, is_demo=True)

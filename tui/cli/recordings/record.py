@@ -10,23 +10,23 @@ from typing import TYPE_CHECKING, Final
 
 import click
 
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.cluster.model import ClusterSnapshot
-from ktui._adapters.common.formats import counted, format_limit, format_size
-from ktui._adapters.common.suggestions import unbroken
-from ktui._adapters.parsing.duration_text import format_exact_duration
-from ktui._adapters.parsing.sizes import parse_size_bytes
-from ktui._tui.cli.connect_option import connect_option, with_connect
-from ktui._tui.cli.exits import run_command, write_error
-from ktui._tui.cli.help_pages import CliCommand
-from ktui._tui.cli.options import connection_options, require_address
-from ktui._tui.cli.param_types import Seconds
-from ktui._tui.text.labels import MODE_LABELS
-from ktui._tui.text.sanitise import safe
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.common.formats import counted, format_limit, format_size
+from ktui.adapters.common.suggestions import unbroken
+from ktui.adapters.parsing.duration_text import format_exact_duration
+from ktui.adapters.parsing.sizes import parse_size_bytes
+from ktui.tui.cli.connect_option import connect_option, with_connect
+from ktui.tui.cli.exits import run_command, write_error
+from ktui.tui.cli.help_pages import CliCommand
+from ktui.tui.cli.options import connection_options, require_address
+from ktui.tui.cli.param_types import Seconds
+from ktui.tui.text.labels import MODE_LABELS
+from ktui.tui.text.sanitise import safe
 
 if TYPE_CHECKING:
-    from ktui._adapters.recordings.recorder import RecorderProgress
-    from ktui._adapters.recordings.writer import RecordingStore
+    from ktui.adapters.recordings.recorder import RecorderProgress
+    from ktui.adapters.recordings.writer import RecordingStore
 
 REPORT_INTERVAL_S: Final = 3_600.0
 MIN_SIZE_BYTES: Final = 1_000_000
@@ -90,7 +90,7 @@ def record(
     To record for weeks, specify DIR/. ktui then starts a new file every hour, in a subdirectory named after the
     cluster. Open these recordings in the console with :earlier.
     """
-    from ktui._tui.cli.console import primary_address
+    from ktui.tui.cli.console import primary_address
 
     require_address(target)
     target = with_connect(target, connect)
@@ -106,9 +106,9 @@ def _create_store(
 
     Raises UsageError if `--keep` is used with a file.
     """
-    from ktui._adapters.recordings.directories.locations import cluster_directory
-    from ktui._adapters.recordings.directories.writer import RecordingDirectory, RecordingRetention
-    from ktui._adapters.recordings.writer import RecordingFile
+    from ktui.adapters.recordings.directories.locations import cluster_directory
+    from ktui.adapters.recordings.directories.writer import RecordingDirectory, RecordingRetention
+    from ktui.adapters.recordings.writer import RecordingFile
 
     if destination.endswith(os.sep) or os.path.isdir(destination):  # noqa: PTH112 - "" is not a folder
         defaults = RecordingRetention()
@@ -128,7 +128,7 @@ async def _run_recording(
     target: ConnectionConfig, store: RecordingStore, name: str, for_s: float | None
 ) -> int:
     """Record the cluster until `for_s` has passed or the command is interrupted, and print progress."""
-    from ktui._adapters.recordings.session import recording_session
+    from ktui.adapters.recordings.session import recording_session
 
     started = time.monotonic()
     try:

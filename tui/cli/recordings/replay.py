@@ -7,22 +7,22 @@ from typing import TYPE_CHECKING, Any, Final
 
 import click
 
-from ktui._adapters.common.errors import ConfigError
-from ktui._tui.cli.exits import ExitCode, print_error
-from ktui._tui.cli.help_pages import CliCommand
-from ktui._tui.cli.log import start_log
-from ktui._tui.cli.log_options import log_options
-from ktui._tui.cli.options import ascii_option
-from ktui._tui.cli.param_types import Speed
-from ktui._tui.cli.printing import print_text
-from ktui._tui.cli.screens import RECORDED
-from ktui._tui.tty import terminal
-from ktui._tui.tty.charset import detect_charset
+from ktui.adapters.common.errors import ConfigError
+from ktui.tui.cli.exits import ExitCode, print_error
+from ktui.tui.cli.help_pages import CliCommand
+from ktui.tui.cli.log import start_log
+from ktui.tui.cli.log_options import log_options
+from ktui.tui.cli.options import ascii_option
+from ktui.tui.cli.param_types import Speed
+from ktui.tui.cli.printing import print_text
+from ktui.tui.cli.screens import RECORDED
+from ktui.tui.tty import terminal
+from ktui.tui.tty.charset import detect_charset
 
 if TYPE_CHECKING:
-    from ktui._adapters.recordings.player import Player
-    from ktui._adapters.recordings.tape import Tape
-    from ktui._tui.text.times import TimeFormatter
+    from ktui.adapters.recordings.player import Player
+    from ktui.adapters.recordings.tape import Tape
+    from ktui.tui.text.times import TimeFormatter
 
 MAX_TEXT_PROBLEMS: Final = 20
 LEAD_S: Final = 4.0
@@ -91,14 +91,14 @@ def replay(path: Path | None, folder: Path | None, **given: Any) -> int:
 def _open_tape(path: Path | None, directory: Path | None) -> Tape:
     """Open the source to replay: a recording file, a directory of recordings or a metadata log directory."""
     if path is not None and path.is_dir():
-        from ktui._adapters.recordings.directories.tape import open_directory_tape
+        from ktui.adapters.recordings.directories.tape import open_directory_tape
 
         return open_directory_tape(path)
     if path is not None:
-        from ktui._adapters.recordings.recording import Recording
+        from ktui.adapters.recordings.recording import Recording
 
         return Recording(path)
-    from ktui._adapters.recordings.metadata_tape import MetadataLogTape
+    from ktui.adapters.recordings.metadata_tape import MetadataLogTape
 
     assert directory is not None
     return MetadataLogTape(directory)
@@ -117,7 +117,7 @@ def play(
     A demo starts shortly before its first problem, and returns there when it ends. A metadata log starts at its
     first broker.
     """
-    from ktui._adapters.recordings.player import Player
+    from ktui.adapters.recordings.player import Player
 
     player = Player(tape)
     if terminal.unsupported_terminal_reason() is not None:
@@ -140,13 +140,13 @@ def seek_before_first_problem(player: Player) -> None:
 
 def _print_recorded_status(player: Player, given: dict[str, Any]) -> int:
     """Print the cluster status at `--from` or at the end of the recording, and return the exit code."""
-    from ktui._adapters.live.problem_detector import ProblemDetector
-    from ktui._adapters.recordings.derived.codec import UNREADABLE
-    from ktui._tui.cli.cluster.status_check import health_exit_code
-    from ktui._tui.cli.cluster.status_problems import problem_list_lines
-    from ktui._tui.cli.cluster.status_text import status_lines
-    from ktui._tui.text.formats import age
-    from ktui._tui.text.times import TimeFormatter
+    from ktui.adapters.live.problem_detector import ProblemDetector
+    from ktui.adapters.recordings.derived.codec import UNREADABLE
+    from ktui.tui.cli.cluster.status_check import health_exit_code
+    from ktui.tui.cli.cluster.status_problems import problem_list_lines
+    from ktui.tui.cli.cluster.status_text import status_lines
+    from ktui.tui.text.formats import age
+    from ktui.tui.text.times import TimeFormatter
 
     tape, times = player.tape, TimeFormatter(is_utc=True)
     range_note = _seek_to_start(player, given, times, otherwise=tape.ends_at, with_past=True)
@@ -202,8 +202,8 @@ def _seek_to_start(
     if text is None:
         player.seek(otherwise, with_past=with_past)
         return ""
-    from ktui._adapters.recordings.playback_status import PlaybackStatus
-    from ktui._tui.text.replay import out_of_range_message, parse_seek_target
+    from ktui.adapters.recordings.playback_status import PlaybackStatus
+    from ktui.tui.text.replay import out_of_range_message, parse_seek_target
 
     tape = player.tape
     counted_from = tape.begins_at if text.strip().startswith("+") else tape.ends_at
@@ -218,10 +218,10 @@ def _seek_to_start(
 
 def _run_replay_console(player: Player, given: dict[str, Any], *, is_demo: bool, greeting: str) -> int:
     """Run the console on the player until the user quits, then exit the process."""
-    from ktui._tui.cli.console import exit_console
-    from ktui._tui.profiles.config import read_config
-    from ktui._tui.text.times import TimeFormatter
-    from ktui._tui.tty.splash import first_frame
+    from ktui.tui.cli.console import exit_console
+    from ktui.tui.profiles.config import read_config
+    from ktui.tui.text.times import TimeFormatter
+    from ktui.tui.tty.splash import first_frame
 
     config = read_config()
     times = TimeFormatter(bool(given.get("utc")) or config.uses_utc)
@@ -229,10 +229,10 @@ def _run_replay_console(player: Player, given: dict[str, Any], *, is_demo: bool,
     terminal.prepare()
     terminal.tune_for_responsiveness()
     with first_frame(player.tape.name, "loading…", detect_charset(config.wants_ascii)):
-        from ktui._adapters.recordings.replay_feed import ReplayFeed
-        from ktui._tui.application.app import KtuiApp
-        from ktui._tui.console.settings import ConsoleSettings
-        from ktui._tui.themes.palettes import resolve_appearance
+        from ktui.adapters.recordings.replay_feed import ReplayFeed
+        from ktui.tui.application.app import KtuiApp
+        from ktui.tui.console.settings import ConsoleSettings
+        from ktui.tui.themes.palettes import resolve_appearance
 
         is_running = not given.get("paused")
         feed = ReplayFeed(

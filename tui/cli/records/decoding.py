@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.common.data_formats import (
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.data_formats import (
     TEXT_FORMATS,
     RecordFormats,
 )
-from ktui._adapters.dlq.masks import DeadLetterMasks
-from ktui._adapters.records.decoding.decoder import Decoder
-from ktui._adapters.records.decoding.schemas import create_schema_registry
+from ktui.adapters.dlq.masks import DeadLetterMasks
+from ktui.adapters.records.decoding.decoder import Decoder
+from ktui.adapters.records.decoding.schemas import create_schema_registry
 
 
 def create_decoder(target: ConnectionConfig, formats: RecordFormats = TEXT_FORMATS) -> Decoder:

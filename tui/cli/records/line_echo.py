@@ -5,7 +5,7 @@ from __future__ import annotations
 import unicodedata
 from collections.abc import Callable, Sequence
 
-from ktui._tui.text.sanitise import safe
+from ktui.tui.text.sanitise import safe
 
 
 class LineEcho:

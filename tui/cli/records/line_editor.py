@@ -8,8 +8,8 @@ from codecs import getincrementaldecoder
 from collections.abc import Callable, Mapping
 from typing import Final
 
-from ktui._tui.cli.records.line_echo import LineEcho
-from ktui._widgets.forms.pastes import PASTE_START, PasteSplitter, restore_line_breaks
+from ktui.tui.cli.records.line_echo import LineEcho
+from ktui.widgets.forms.pastes import PASTE_START, PasteSplitter, restore_line_breaks
 
 EDITING_KEYS: Final = (termios.VEOF, termios.VERASE, termios.VWERASE, termios.VKILL, termios.VLNEXT)
 _KEY: Final = re.compile(r"\x1b(?:\[(?:1;\d+)?[A-DFHZ]|O[A-DFHP-S]|\[\d{1,2}(?:;\d+)?~|[bf])|.", re.DOTALL)

@@ -7,12 +7,12 @@ from dataclasses import replace
 from functools import partial
 from typing import Any
 
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.records.writing.lines import JsonLineParser, LineParser, TextLineParser, parse_header
-from ktui._tui.cli.changes.change_command import ChangeCommand, parse_field_values
-from ktui._tui.cli.exits import print_note, run_command
-from ktui._tui.cli.records.registry_options import RegistryOptions
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.records.writing.lines import JsonLineParser, LineParser, TextLineParser, parse_header
+from ktui.tui.cli.changes.change_command import ChangeCommand, parse_field_values
+from ktui.tui.cli.exits import print_note, run_command
+from ktui.tui.cli.records.registry_options import RegistryOptions
 
 produce = ChangeCommand(
     "produce",
@@ -33,8 +33,8 @@ produce = ChangeCommand(
 
 def handle_produce(target: ConnectionConfig, given: dict[str, Any]) -> None:
     """Run `ktui produce` with the parsed options, and exit the process."""
-    from ktui._adapters.changes.operations.produce import ProduceOperation
-    from ktui._tui.cli.records.produce_runner import produce_lines
+    from ktui.adapters.changes.operations.produce import ProduceOperation
+    from ktui.tui.cli.records.produce_runner import produce_lines
 
     values = parse_field_values(ProduceOperation(), given)
     topic, largest, url, message, in_headers = map(

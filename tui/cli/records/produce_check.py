@@ -7,17 +7,17 @@ import shlex
 from collections.abc import Awaitable, Callable, Iterable, Iterator
 from dataclasses import dataclass, field
 
-from ktui._adapters.common.decoded_text import RecordPart
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.parsing.json_fields import try_parse_json
-from ktui._adapters.records.writing.lines import LineParser, TextLineParser
-from ktui._adapters.records.writing.new_records import NewRecord
-from ktui._adapters.schemas.plain_records import (
+from ktui.adapters.common.decoded_text import RecordPart
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.parsing.json_fields import try_parse_json
+from ktui.adapters.records.writing.lines import LineParser, TextLineParser
+from ktui.adapters.records.writing.new_records import NewRecord
+from ktui.adapters.schemas.plain_records import (
     TopicSchemas,
     describe_unencoded,
 )
-from ktui._tui.cli.exits import print_note
-from ktui._tui.text.sanitise import safe
+from ktui.tui.cli.exits import print_note
+from ktui.tui.text.sanitise import safe
 
 
 @dataclass

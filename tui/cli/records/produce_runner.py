@@ -16,34 +16,34 @@ from functools import partial
 from importlib import import_module
 from typing import Final
 
-from ktui._adapters.changes.operations.produce import Produce, ProduceProgress, starting_writer
-from ktui._adapters.changes.plan import ChangeOutcome
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.client.connections.pipeline import MIN_ROUND_TRIP_S
-from ktui._adapters.common import daemon_thread
-from ktui._adapters.common.concurrency import in_background
-from ktui._adapters.common.errors import AdapterError, ConfigError
-from ktui._adapters.live.oneshot import open_cluster
-from ktui._adapters.polling.scope import CHANGE
-from ktui._adapters.records.decoding.registry_client import RegistryClient
-from ktui._adapters.records.encoding.topic_encoders import (
+from ktui.adapters.changes.operations.produce import Produce, ProduceProgress, starting_writer
+from ktui.adapters.changes.plan import ChangeOutcome
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.connections.pipeline import MIN_ROUND_TRIP_S
+from ktui.adapters.common import daemon_thread
+from ktui.adapters.common.concurrency import in_background
+from ktui.adapters.common.errors import AdapterError, ConfigError
+from ktui.adapters.live.oneshot import open_cluster
+from ktui.adapters.polling.scope import CHANGE
+from ktui.adapters.records.decoding.registry_client import RegistryClient
+from ktui.adapters.records.encoding.topic_encoders import (
     TopicEncoders,
     fetch_latest_encoders,
     load_file_encoders,
 )
-from ktui._adapters.records.writing.lines import MAX_LINE_BYTES, JsonLineParser, LineParser
-from ktui._adapters.records.writing.new_records import NewRecord
-from ktui._adapters.schemas.plain_records import TopicSchemas, look_up_schemas
-from ktui._adapters.schemas.subjects import call_registry
-from ktui._frozen import frozen
-from ktui._tui.cli.changes.run_change import is_interactive, report_dry_run, report_lost
-from ktui._tui.cli.exits import ExitCode, exit_code_for, print_error, print_note
-from ktui._tui.cli.printing import print_change_result
-from ktui._tui.cli.progress_line import ProgressLine
-from ktui._tui.cli.records.produce_check import ProduceCheck
-from ktui._tui.cli.records.registry_options import RegistryOptions
-from ktui._tui.cli.records.terminal_input import TerminalInput
-from ktui._tui.text.sanitise import safe
+from ktui.adapters.records.writing.lines import MAX_LINE_BYTES, JsonLineParser, LineParser
+from ktui.adapters.records.writing.new_records import NewRecord
+from ktui.adapters.schemas.plain_records import TopicSchemas, look_up_schemas
+from ktui.adapters.schemas.subjects import call_registry
+from ktui.frozen import frozen
+from ktui.tui.cli.changes.run_change import is_interactive, report_dry_run, report_lost
+from ktui.tui.cli.exits import ExitCode, exit_code_for, print_error, print_note
+from ktui.tui.cli.printing import print_change_result
+from ktui.tui.cli.progress_line import ProgressLine
+from ktui.tui.cli.records.produce_check import ProduceCheck
+from ktui.tui.cli.records.registry_options import RegistryOptions
+from ktui.tui.cli.records.terminal_input import TerminalInput
+from ktui.tui.text.sanitise import safe
 
 _CHUNK_BYTES: Final = 1 << 18
 _SIGNAL_GRACE_S: Final = 0.001
@@ -206,9 +206,9 @@ async def _run_produce(
 async def _preload_if_distant() -> None:
     """Load the code that plans and sends records while the first connection is still being opened."""
     await asyncio.sleep(MIN_ROUND_TRIP_S)
-    from ktui._adapters.client.requests.produce import load_producer_codecs
+    from ktui.adapters.client.requests.produce import load_producer_codecs
 
-    import_module("ktui._adapters.changes.executor")
+    import_module("ktui.adapters.changes.executor")
     load_producer_codecs()
 
 

@@ -10,25 +10,25 @@ from typing import Any, TypeVar
 
 import click
 
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.common.data_formats import (
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.data_formats import (
     DataFormat,
     RecordFormats,
 )
-from ktui._adapters.records.filters import conditions
-from ktui._adapters.records.filters.filter import Filter
-from ktui._adapters.records.filters.parser import compile_regex, parse_filter, parse_partition_list
-from ktui._adapters.records.filters.terms import trace_condition
-from ktui._adapters.records.keys import KeyFormat, key_bytes
-from ktui._adapters.records.queries.field_syntax import DEFAULT_FIELDS, parse_fields
-from ktui._adapters.records.query_spec import RecordField, RecordQuery
-from ktui._adapters.records.tail_spec import DEFAULT_BYTES_PER_S, Isolation, TailSpec
-from ktui._adapters.records.tail_start import EARLIEST, LATEST, parse_start
-from ktui._tui.cli.csv_output import require_one_format
-from ktui._tui.cli.exits import run_command
-from ktui._tui.cli.help_pages import CliCommand
-from ktui._tui.cli.options import connection_options, require_address
-from ktui._tui.cli.param_types import Bytes
+from ktui.adapters.records.filters import conditions
+from ktui.adapters.records.filters.filter import Filter
+from ktui.adapters.records.filters.parser import compile_regex, parse_filter, parse_partition_list
+from ktui.adapters.records.filters.terms import trace_condition
+from ktui.adapters.records.keys import KeyFormat, key_bytes
+from ktui.adapters.records.queries.field_syntax import DEFAULT_FIELDS, parse_fields
+from ktui.adapters.records.query_spec import RecordField, RecordQuery
+from ktui.adapters.records.tail_spec import DEFAULT_BYTES_PER_S, Isolation, TailSpec
+from ktui.adapters.records.tail_start import EARLIEST, LATEST, parse_start
+from ktui.tui.cli.csv_output import require_one_format
+from ktui.tui.cli.exits import run_command
+from ktui.tui.cli.help_pages import CliCommand
+from ktui.tui.cli.options import connection_options, require_address
+from ktui.tui.cli.param_types import Bytes
 
 T = TypeVar("T")
 _TWO_KEY_OPTIONS = "--key and --key-regex cannot be used together. Move one of the conditions to --where."
@@ -169,12 +169,12 @@ def tail(
     With one --key, ktui samples records to infer the producers' partitioner. If it succeeds, it reads only that key's
     partition. Sampling can be wrong, so use --all-partitions to be certain.
     """
-    from ktui._adapters.common.decoded_text import TextForm
-    from ktui._tui.cli.records.tail_runner import query_topic, tail_topic
+    from ktui.adapters.common.decoded_text import TextForm
+    from ktui.tui.cli.records.tail_runner import query_topic, tail_topic
 
     require_address(target)
     if schema_registry:
-        from ktui._adapters.records.decoding.schemas import validate_registry_url
+        from ktui.adapters.records.decoding.schemas import validate_registry_url
 
         target = replace(target, schema_registry=validate_registry_url(schema_registry))
     spec = build_tail_spec(topic=",".join(topics), **given)

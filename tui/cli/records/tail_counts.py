@@ -6,14 +6,14 @@ import json
 import sys
 from collections.abc import Iterator, Sequence
 
-from ktui._adapters.records.query_spec import Absence, GroupCount, RecordCounts, RecordField
-from ktui._adapters.records.tail_snapshot import TailSnapshot
-from ktui._adapters.records.tail_start import Since
-from ktui._tui.cli.fitting.width import output_width
-from ktui._tui.cli.text_table import table_lines
-from ktui._tui.exports.csv_table import csv_lines
-from ktui._tui.exports.record_fields import field_title, group_cells, group_labels, value_json
-from ktui._tui.text.sanitise import safe
+from ktui.adapters.records.query_spec import Absence, GroupCount, RecordCounts, RecordField
+from ktui.adapters.records.tail_snapshot import TailSnapshot
+from ktui.adapters.records.tail_start import Since
+from ktui.tui.cli.fitting.width import output_width
+from ktui.tui.cli.text_table import table_lines
+from ktui.tui.exports.csv_table import csv_lines
+from ktui.tui.exports.record_fields import field_title, group_cells, group_labels, value_json
+from ktui.tui.text.sanitise import safe
 
 _MAX_PADDED_WIDTH = 60
 

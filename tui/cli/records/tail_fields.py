@@ -5,13 +5,13 @@ from __future__ import annotations
 import sys
 from collections.abc import Callable, Sequence
 
-from ktui._adapters.records.decoding.decoder import Decoder
-from ktui._adapters.records.queries.field_reader import FieldReader
-from ktui._adapters.records.queries.stored_keys import ReadableKey
-from ktui._adapters.records.query_spec import RecordField
-from ktui._adapters.records.record import Record
-from ktui._tui.exports.record_fields import fields_csv, fields_json, value_label
-from ktui._tui.text.sanitise import safe
+from ktui.adapters.records.decoding.decoder import Decoder
+from ktui.adapters.records.queries.field_reader import FieldReader
+from ktui.adapters.records.queries.stored_keys import ReadableKey
+from ktui.adapters.records.query_spec import RecordField
+from ktui.adapters.records.record import Record
+from ktui.tui.exports.record_fields import fields_csv, fields_json, value_label
+from ktui.tui.text.sanitise import safe
 
 
 def field_formatter(

@@ -5,10 +5,10 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import Any
 
-from ktui._adapters.parsing.timestamps import iso_utc
-from ktui._adapters.records.account import Gap
-from ktui._adapters.records.tail_snapshot import StopReason, TailSnapshot
-from ktui._adapters.records.tail_start import Since
+from ktui.adapters.parsing.timestamps import iso_utc
+from ktui.adapters.records.account import Gap
+from ktui.adapters.records.tail_snapshot import StopReason, TailSnapshot
+from ktui.adapters.records.tail_start import Since
 
 Json = dict[str, Any]
 

@@ -6,9 +6,9 @@ import re
 from math import inf
 from typing import Final
 
-from ktui._adapters.common.formats import and_more
-from ktui._adapters.records.account import START_GAPS, GapKind
-from ktui._adapters.records.tail_snapshot import TailSnapshot
+from ktui.adapters.common.formats import and_more
+from ktui.adapters.records.account import START_GAPS, GapKind
+from ktui.adapters.records.tail_snapshot import TailSnapshot
 
 _GRACE_S: Final = 3.0
 """How long reads must fail before they are reported. An ordinary leader change is shorter."""

@@ -19,44 +19,44 @@ from functools import partial
 from itertools import islice
 from typing import TYPE_CHECKING, Final, Protocol
 
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.cluster.mirror_topics import is_mirror_topic
-from ktui._adapters.cluster.topic_names import is_internal_name
-from ktui._adapters.common.data_formats import TEXT_FORMATS, DataFormat, RecordFormats
-from ktui._adapters.common.decoded_text import TextForm
-from ktui._adapters.live.broker_lookup import BrokerLookup, create_broker_lookup
-from ktui._adapters.parsing.timestamps import format_timestamp_ms, iso_utc
-from ktui._adapters.records.account import GapKind
-from ktui._adapters.records.filters.hints import syntax_hint
-from ktui._adapters.records.keys import KeyFormat
-from ktui._adapters.records.query_spec import RecordField
-from ktui._adapters.records.reading.context import TailContext
-from ktui._adapters.records.reading.record_buffer import RecordQueue
-from ktui._adapters.records.reading.start import TailedCluster, stream_tail
-from ktui._adapters.records.record import Record
-from ktui._adapters.records.search.topics import is_multi_topic, split_topic_list
-from ktui._adapters.records.tail_snapshot import StopReason, TailSnapshot
-from ktui._adapters.records.tail_spec import TailSpec
-from ktui._adapters.records.tail_start import Since
-from ktui._tui.cli.exits import ExitCode, exit_code_for, print_error, print_note, write_error
-from ktui._tui.cli.guarded_clusters import settle_masks
-from ktui._tui.cli.output import AsyncStdout
-from ktui._tui.cli.progress_line import ProgressLine
-from ktui._tui.cli.records import tail_json, tail_text
-from ktui._tui.cli.records.tail_notes import LiveNotes
-from ktui._tui.exports import record_json
-from ktui._tui.exports.csv_table import csv_line
-from ktui._tui.exports.line_chunks import line_chunks
-from ktui._tui.lists.search_messages import (
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.cluster.mirror_topics import is_mirror_topic
+from ktui.adapters.cluster.topic_names import is_internal_name
+from ktui.adapters.common.data_formats import TEXT_FORMATS, DataFormat, RecordFormats
+from ktui.adapters.common.decoded_text import TextForm
+from ktui.adapters.live.broker_lookup import BrokerLookup, create_broker_lookup
+from ktui.adapters.parsing.timestamps import format_timestamp_ms, iso_utc
+from ktui.adapters.records.account import GapKind
+from ktui.adapters.records.filters.hints import syntax_hint
+from ktui.adapters.records.keys import KeyFormat
+from ktui.adapters.records.query_spec import RecordField
+from ktui.adapters.records.reading.context import TailContext
+from ktui.adapters.records.reading.record_buffer import RecordQueue
+from ktui.adapters.records.reading.start import TailedCluster, stream_tail
+from ktui.adapters.records.record import Record
+from ktui.adapters.records.search.topics import is_multi_topic, split_topic_list
+from ktui.adapters.records.tail_snapshot import StopReason, TailSnapshot
+from ktui.adapters.records.tail_spec import TailSpec
+from ktui.adapters.records.tail_start import Since
+from ktui.tui.cli.exits import ExitCode, exit_code_for, print_error, print_note, write_error
+from ktui.tui.cli.guarded_clusters import settle_masks
+from ktui.tui.cli.output import AsyncStdout
+from ktui.tui.cli.progress_line import ProgressLine
+from ktui.tui.cli.records import tail_json, tail_text
+from ktui.tui.cli.records.tail_notes import LiveNotes
+from ktui.tui.exports import record_json
+from ktui.tui.exports.csv_table import csv_line
+from ktui.tui.exports.line_chunks import line_chunks
+from ktui.tui.lists.search_messages import (
     describe_search_estimate,
     describe_search_progress,
     describe_topic_matches,
 )
-from ktui._tui.text.sanitise import safe
+from ktui.tui.text.sanitise import safe
 
 if TYPE_CHECKING:
-    from ktui._adapters.records.decoding.decoder import Decoder
-    from ktui._adapters.records.queries.runner import QueryRunner
+    from ktui.adapters.records.decoding.decoder import Decoder
+    from ktui.adapters.records.queries.runner import QueryRunner
 
 _INTERNAL_PATTERN: Final = re.compile(r"^(_|mm2)|heartbeat|checkpoint|internal|(^|\.)\*$")
 _POLL_INTERVAL_S: Final = 0.5
@@ -210,8 +210,8 @@ async def query_topic(
     as_csv: bool = False,
 ) -> int:
     """Print a count or the latest record of each key, and return the exit code."""
-    from ktui._adapters.records.queries.runner import QueryRunner
-    from ktui._tui.cli.records.decoding import create_decoder
+    from ktui.adapters.records.queries.runner import QueryRunner
+    from ktui.tui.cli.records.decoding import create_decoder
 
     brokers, progress = _begin(target, spec, as_json=as_json), SearchProgress(is_wanted=not as_json)
     target = await settle_masks(brokers, spec.topic)
@@ -245,7 +245,7 @@ async def query_topic(
 
 async def _print_counts(runner: QueryRunner, *, as_json: bool, as_csv: bool) -> None:
     """Print the result if the query is a count, unless it stopped before counting anything."""
-    from ktui._tui.cli.records.tail_counts import count_output
+    from ktui.tui.cli.records.tail_counts import count_output
 
     view = runner.view
     if view.spec.query.count_by is not None and (view.counts.matched or view.stopped is StopReason.END):
@@ -270,7 +270,7 @@ def _open_tail(
     """Return a context manager that runs a tail of one topic, or a search of several, and provides its record queue."""
     if not is_multi_topic(spec.topic):
         return stream_tail(cluster, spec)
-    from ktui._adapters.records.search.start import open_search
+    from ktui.adapters.records.search.start import open_search
 
     return open_search(cluster, spec)
 
@@ -337,7 +337,7 @@ def _create_decoder(
     has_schemas = bool(target.schema_registry or target.schema_files or target.decoder_commands)
     if formats == TEXT_FORMATS and not (target.mask_rules or has_schemas or _may_be_internal(topic)):
         return None
-    from ktui._tui.cli.records.decoding import create_decoder
+    from ktui.tui.cli.records.decoding import create_decoder
 
     return create_decoder(target, formats)
 
@@ -365,7 +365,7 @@ class _RecordPrinter:
     def with_fields(self, fields: Sequence[RecordField], *, as_json: bool, as_csv: bool) -> _RecordPrinter:
         """Print only these fields, if there are any. Return the printer."""
         if fields:
-            from ktui._tui.cli.records.tail_fields import field_formatter
+            from ktui.tui.cli.records.tail_fields import field_formatter
 
             self._format_record = field_formatter(fields, self._decoder, as_json=as_json, as_csv=as_csv)
             self._header = safe(csv_line(field.name for field in fields)) + "\n" if as_csv else ""

@@ -7,24 +7,24 @@ from datetime import UTC, datetime, timedelta
 from functools import partial
 from typing import TYPE_CHECKING, Final
 
-from ktui._adapters.common.data_formats import (
+from ktui.adapters.common.data_formats import (
     DataFormat,
 )
-from ktui._adapters.common.decoded_text import RecordPart, TextForm
-from ktui._adapters.common.formats import counted, format_size
-from ktui._adapters.common.schema_ids import has_schema_prefix
-from ktui._adapters.records.decoding.formats import foreign_framing, is_text
-from ktui._adapters.records.decoding.plain import read_as
-from ktui._adapters.records.decoding.stray_bytes import text_or_hex
-from ktui._adapters.records.matching.advice import describe_data, detect
-from ktui._adapters.records.record import Record
-from ktui._adapters.records.tail_snapshot import StopReason, TailSnapshot
-from ktui._tui.lists.search_messages import SINCE_WIDTH, describe_search_scope, format_time_delta
-from ktui._tui.text.labels import ABSENT, EMPTY
-from ktui._tui.text.sanitise import safe
+from ktui.adapters.common.decoded_text import RecordPart, TextForm
+from ktui.adapters.common.formats import counted, format_size
+from ktui.adapters.common.schema_ids import has_schema_prefix
+from ktui.adapters.records.decoding.formats import foreign_framing, is_text
+from ktui.adapters.records.decoding.plain import read_as
+from ktui.adapters.records.decoding.stray_bytes import text_or_hex
+from ktui.adapters.records.matching.advice import describe_data, detect
+from ktui.adapters.records.record import Record
+from ktui.adapters.records.tail_snapshot import StopReason, TailSnapshot
+from ktui.tui.lists.search_messages import SINCE_WIDTH, describe_search_scope, format_time_delta
+from ktui.tui.text.labels import ABSENT, EMPTY
+from ktui.tui.text.sanitise import safe
 
 if TYPE_CHECKING:
-    from ktui._adapters.records.decoding.decoder import Decoder
+    from ktui.adapters.records.decoding.decoder import Decoder
 
 MARK: Final = "▲"
 _EPOCH: Final = datetime(1970, 1, 1, tzinfo=UTC)
@@ -75,7 +75,7 @@ def _join_record(start: str, headers: str, value: str, width: int | None) -> str
     line = f"{start}  {headers}  {value}" if headers else f"{start}  {value}"
     if width is None:
         return line
-    from ktui._widgets.text.fitting import cut, text_width  # A pipe does not need Rich.
+    from ktui.widgets.text.fitting import cut, text_width  # A pipe does not need Rich.
 
     if headers and (excess := text_width(line) - width) > 0:
         headers = cut(headers[:-1], max(len("{…"), text_width(headers) - excess - 1)) + "}"

@@ -13,10 +13,10 @@ from queue import SimpleQueue
 from select import select
 from typing import Final, Self
 
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.common.line_limit import MAX_CANONICAL_BYTES
-from ktui._tui.cli.fitting.width import fit_text
-from ktui._tui.cli.records.line_editor import EDITING_KEYS, LineEditor
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.common.line_limit import MAX_CANONICAL_BYTES
+from ktui.tui.cli.fitting.width import fit_text
+from ktui.tui.cli.records.line_editor import EDITING_KEYS, LineEditor
 
 _SIGNAL_KEYS: Final = {
     termios.VINTR: signal.SIGINT,

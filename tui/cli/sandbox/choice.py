@@ -9,18 +9,18 @@ from typing import Final
 
 import click
 
-from ktui._adapters.sandbox.cluster import Sandbox
-from ktui._adapters.sandbox.layout import default_data_dir
-from ktui._adapters.sandbox.releases import VERSIONS, exact_version
-from ktui._adapters.sandbox.spec import (
+from ktui.adapters.sandbox.cluster import Sandbox
+from ktui.adapters.sandbox.layout import default_data_dir
+from ktui.adapters.sandbox.releases import VERSIONS, exact_version
+from ktui.adapters.sandbox.spec import (
     DEFAULT_BROKERS,
     MetricsAgent,
     SandboxMode,
     SandboxSecurity,
     SandboxSpec,
 )
-from ktui._adapters.sandbox.state import load_state
-from ktui._frozen import frozen
+from ktui.adapters.sandbox.state import load_state
+from ktui.frozen import frozen
 
 Progress = Callable[[str], None]
 

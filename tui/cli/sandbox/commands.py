@@ -12,22 +12,22 @@ from typing import Any, Final, TypeVar
 import click
 from click.core import ParameterSource
 
-from ktui._adapters.sandbox.cluster import Sandbox, running_sandboxes
-from ktui._adapters.sandbox.releases import NEWEST, VERSIONS
-from ktui._adapters.sandbox.spec import FaultAction, MetricsAgent, SandboxMode, SandboxSecurity
-from ktui._tui.cli.help_pages import CommandGroup
-from ktui._tui.cli.options import with_options
-from ktui._tui.cli.printing import print_change_result, print_lines
-from ktui._tui.cli.repeated_options import StrictCommand
-from ktui._tui.cli.sandbox.choice import (
+from ktui.adapters.sandbox.cluster import Sandbox, running_sandboxes
+from ktui.adapters.sandbox.releases import NEWEST, VERSIONS
+from ktui.adapters.sandbox.spec import FaultAction, MetricsAgent, SandboxMode, SandboxSecurity
+from ktui.tui.cli.help_pages import CommandGroup
+from ktui.tui.cli.options import with_options
+from ktui.tui.cli.printing import print_change_result, print_lines
+from ktui.tui.cli.repeated_options import StrictCommand
+from ktui.tui.cli.sandbox.choice import (
     SandboxOptions,
     build_sandbox_spec,
     existing_sandboxes,
     find_sandbox_with_node,
     sandboxes_to_show,
 )
-from ktui._tui.cli.sandbox.prompts import offer_to_stop_orphan, print_progress, write_traffic
-from ktui._tui.cli.sandbox.text import sandbox_document, status_lines
+from ktui.tui.cli.sandbox.prompts import offer_to_stop_orphan, print_progress, write_traffic
+from ktui.tui.cli.sandbox.text import sandbox_document, status_lines
 
 R = TypeVar("R")
 
@@ -143,7 +143,7 @@ def sandbox(context: click.Context, /, asked: SandboxOptions) -> int | None:
     """
     if context.invoked_subcommand is not None:
         return None
-    from ktui._tui.cli.sandbox.console import run_console_on_sandbox
+    from ktui.tui.cli.sandbox.console import run_console_on_sandbox
 
     return run_console_on_sandbox(asked)
 

@@ -18,13 +18,13 @@ from contextlib import AbstractContextManager
 from types import FrameType
 from typing import Final
 
-from ktui._adapters.common.relaunch import module_command
-from ktui._adapters.sandbox.cluster import Sandbox
-from ktui._adapters.sandbox.spec import SandboxStatus
-from ktui._adapters.sandbox.traffic import Traffic
-from ktui._tui.cli.exits import SignalError
-from ktui._tui.cli.sandbox.choice import SandboxOptions, build_sandbox_spec
-from ktui._tui.cli.sandbox.prompts import offer_to_stop_orphan, print_progress, write_traffic
+from ktui.adapters.common.relaunch import module_command
+from ktui.adapters.sandbox.cluster import Sandbox
+from ktui.adapters.sandbox.spec import SandboxStatus
+from ktui.adapters.sandbox.traffic import Traffic
+from ktui.tui.cli.exits import SignalError
+from ktui.tui.cli.sandbox.choice import SandboxOptions, build_sandbox_spec
+from ktui.tui.cli.sandbox.prompts import offer_to_stop_orphan, print_progress, write_traffic
 
 _TERMINATING_SIGNALS: Final = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
 _CHILD_GRACE_S: Final = 3.0
@@ -65,7 +65,7 @@ def _is_terminal() -> bool:
 
 def _print_cluster_status(status: SandboxStatus, wants_traffic: bool) -> int:
     """Produce sample records if requested, print the sandbox's `ktui status` and return its exit code."""
-    from ktui._tui.cli.cluster.status import print_status
+    from ktui.tui.cli.cluster.status import print_status
 
     if wants_traffic:
         write_traffic(status)
@@ -146,8 +146,8 @@ def _main(
     broker_metrics: str,
 ) -> int:
     """Run the console on the sandbox's addresses. This is the entry point of the child process."""
-    from ktui._tui.cli.console import open_console
-    from ktui._tui.cli.log import start_log
+    from ktui.tui.cli.console import open_console
+    from ktui.tui.cli.log import start_log
 
     threading.Thread(target=_exit_with_parent, name="parent-watch", daemon=True).start()
     start_log(None)

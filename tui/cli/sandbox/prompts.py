@@ -6,10 +6,10 @@ import sys
 
 import click
 
-from ktui._adapters.sandbox.cluster import Sandbox
-from ktui._adapters.sandbox.spec import SandboxStatus
-from ktui._tui.cli.exits import print_error
-from ktui._tui.cli.sandbox.text import down_command
+from ktui.adapters.sandbox.cluster import Sandbox
+from ktui.adapters.sandbox.spec import SandboxStatus
+from ktui.tui.cli.exits import print_error
+from ktui.tui.cli.sandbox.text import down_command
 
 
 def offer_to_stop_orphan(box: Sandbox) -> None:
@@ -27,7 +27,7 @@ def offer_to_stop_orphan(box: Sandbox) -> None:
 
 def write_traffic(status: SandboxStatus) -> None:
     """Produce a few hundred sample records to the sandbox."""
-    from ktui._adapters.sandbox.traffic import write_burst
+    from ktui.adapters.sandbox.traffic import write_burst
 
     print_progress("producing sample records")
     count = write_burst(status.bootstrap_servers, status.broker_count)

@@ -7,8 +7,8 @@ from collections.abc import Sequence
 from pathlib import Path
 from typing import Any
 
-from ktui._adapters.common.suggestions import unbroken
-from ktui._adapters.sandbox.spec import ConnectionMethod, SandboxStatus
+from ktui.adapters.common.suggestions import unbroken
+from ktui.adapters.sandbox.spec import ConnectionMethod, SandboxStatus
 
 
 def status_lines(status: SandboxStatus) -> list[str]:

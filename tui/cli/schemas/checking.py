@@ -5,16 +5,16 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Any
 
-from ktui._adapters.common.errors import AdapterError
-from ktui._adapters.common.text_files import read_text
-from ktui._adapters.schemas.check import CandidateSchema, SchemaCheck
-from ktui._adapters.schemas.check import check_compatibility as check_schema
-from ktui._adapters.schemas.references import parse_references
-from ktui._adapters.schemas.subjects import SubjectRegistry, call_registry
-from ktui._tui.cli.exits import ExitCode, print_error
-from ktui._tui.cli.printing import print_json, print_text
-from ktui._tui.cli.suggestions import did_you_mean, similar_names
-from ktui._tui.text.sanitise import safe
+from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.common.text_files import read_text
+from ktui.adapters.schemas.check import CandidateSchema, SchemaCheck
+from ktui.adapters.schemas.check import check_compatibility as check_schema
+from ktui.adapters.schemas.references import parse_references
+from ktui.adapters.schemas.subjects import SubjectRegistry, call_registry
+from ktui.tui.cli.exits import ExitCode, print_error
+from ktui.tui.cli.printing import print_json, print_text
+from ktui.tui.cli.suggestions import did_you_mean, similar_names
+from ktui.tui.text.sanitise import safe
 
 
 async def check(

@@ -8,19 +8,19 @@ from typing import TYPE_CHECKING, Any, Final, TypeVar
 
 import click
 
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.common.errors import ConfigError
-from ktui._tui.cli.changes.change_command import CONFIRMED, ChangeCommand, parse_field_values
-from ktui._tui.cli.context_keys import CHANGE_JSON
-from ktui._tui.cli.csv_output import csv_option
-from ktui._tui.cli.exits import run_command
-from ktui._tui.cli.help_pages import CommandGroup
-from ktui._tui.cli.options import connection_options
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.errors import ConfigError
+from ktui.tui.cli.changes.change_command import CONFIRMED, ChangeCommand, parse_field_values
+from ktui.tui.cli.context_keys import CHANGE_JSON
+from ktui.tui.cli.csv_output import csv_option
+from ktui.tui.cli.exits import run_command
+from ktui.tui.cli.help_pages import CommandGroup
+from ktui.tui.cli.options import connection_options
 
 if TYPE_CHECKING:
-    from ktui._adapters.changes.operation import Operation
-    from ktui._adapters.parsing.fields import Values
-    from ktui._adapters.schemas.subjects import SubjectRegistry
+    from ktui.adapters.changes.operation import Operation
+    from ktui.adapters.parsing.fields import Values
+    from ktui.adapters.schemas.subjects import SubjectRegistry
 
 R = TypeVar("R")
 _registry_option: Final = click.option(
@@ -51,7 +51,7 @@ def _create_registry(url_option: str | None, target: ConnectionConfig) -> Subjec
 
     Raises ConfigError if neither is set.
     """
-    from ktui._adapters.schemas.subjects import SubjectRegistry
+    from ktui.adapters.schemas.subjects import SubjectRegistry
 
     url = url_option or target.schema_registry
     if not url:
@@ -76,7 +76,7 @@ _VERSION = click.IntRange(min=1)
 @_registry_options
 def list_subjects(registry: SubjectRegistry, *, is_short: bool, as_json: bool, as_csv: bool) -> None:
     """List subjects with their type, versions, compatibility level and topic."""
-    from ktui._tui.cli.schemas.reading import list_subjects
+    from ktui.tui.cli.schemas.reading import list_subjects
 
     run_command(lambda: list_subjects(registry, is_short=is_short, as_json=as_json, as_csv=as_csv))
 
@@ -91,7 +91,7 @@ def show(registry: SubjectRegistry, subject: str, version: int | None, *, as_jso
 
     Prints the latest version unless you specify VERSION. The output can be saved as a schema file.
     """
-    from ktui._tui.cli.schemas.reading import show
+    from ktui.tui.cli.schemas.reading import show
 
     run_command(lambda: show(registry, subject, version, as_json=as_json))
 
@@ -107,7 +107,7 @@ def diff(registry: SubjectRegistry, subject: str, old: int | None, new: int | No
 
     By default, the two latest versions are compared. With only OLD, that version is compared with the latest.
     """
-    from ktui._tui.cli.schemas.reading import diff
+    from ktui.tui.cli.schemas.reading import diff
 
     run_command(lambda: diff(registry, subject, old, new, as_json=as_json))
 
@@ -127,8 +127,8 @@ class _SchemaChangeCommand(ChangeCommand):
         self, operation: Operation[Any], target: ConnectionConfig, values: Values, given: Values
     ) -> int:
         """Validate the change, read its files, apply it to the registry and return the exit code."""
-        from ktui._adapters.schemas.subjects import call_registry
-        from ktui._tui.cli.changes.change_service import change_service
+        from ktui.adapters.schemas.subjects import call_registry
+        from ktui.tui.cli.changes.change_service import change_service
 
         request = operation.build_change(values)
         operation.check(request)
@@ -150,8 +150,8 @@ class _CheckCommand(_SchemaChangeCommand):
         self, operation: Operation[Any], target: ConnectionConfig, values: Values, given: Values
     ) -> int:
         """Check the schema file's compatibility and return the exit code."""
-        from ktui._adapters.changes.operations.register_schema import infer_schema_type
-        from ktui._tui.cli.schemas.checking import check
+        from ktui.adapters.changes.operations.register_schema import infer_schema_type
+        from ktui.tui.cli.schemas.checking import check
 
         registry, subject, file = values["registry"], values["subject"], values["file"]
         return await check(
@@ -175,7 +175,7 @@ class _CompatibilityCommand(_SchemaChangeCommand):
         self, operation: Operation[Any], target: ConnectionConfig, values: Values, given: Values
     ) -> int:
         """Print the compatibility level, or change it if `--set` was given, and return the exit code."""
-        from ktui._tui.cli.schemas.reading import show_compatibility
+        from ktui.tui.cli.schemas.reading import show_compatibility
 
         if values["rule"] is None:
             return await show_compatibility(values["registry"], values["subject"])

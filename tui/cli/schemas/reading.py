@@ -8,11 +8,11 @@ from collections.abc import AsyncIterator, Iterator, Sequence
 from functools import partial
 from typing import Any, Final
 
-from ktui._adapters.common.errors import AdapterError, ConfigError
-from ktui._adapters.records.decoding.registry_client import PROTOBUF
-from ktui._adapters.schemas.difference import FieldChange, diff_fields, version_fields
-from ktui._adapters.schemas.field import SchemaField
-from ktui._adapters.schemas.subjects import (
+from ktui.adapters.common.errors import AdapterError, ConfigError
+from ktui.adapters.records.decoding.registry_client import PROTOBUF
+from ktui.adapters.schemas.difference import FieldChange, diff_fields, version_fields
+from ktui.adapters.schemas.field import SchemaField
+from ktui.adapters.schemas.subjects import (
     NotInRegistryError,
     RegistryStatusError,
     SchemaSubject,
@@ -23,18 +23,18 @@ from ktui._adapters.schemas.subjects import (
     format_ranges,
     subject_topic,
 )
-from ktui._tui.cli.colour import colourise, supports_colour
-from ktui._tui.cli.csv_output import print_csv
-from ktui._tui.cli.exits import ExitCode, print_error
-from ktui._tui.cli.fitting.layout import GAP
-from ktui._tui.cli.fitting.width import output_width
-from ktui._tui.cli.output import AsyncStdout
-from ktui._tui.cli.printing import print_json, print_lines, print_text
-from ktui._tui.cli.text_table import row_line
-from ktui._tui.text.sanitise import safe
-from ktui._tui.views.tail.json_colours import highlight_json
-from ktui._widgets.text.cells import Tone
-from ktui._widgets.text.fitting import text_width
+from ktui.tui.cli.colour import colourise, supports_colour
+from ktui.tui.cli.csv_output import print_csv
+from ktui.tui.cli.exits import ExitCode, print_error
+from ktui.tui.cli.fitting.layout import GAP
+from ktui.tui.cli.fitting.width import output_width
+from ktui.tui.cli.output import AsyncStdout
+from ktui.tui.cli.printing import print_json, print_lines, print_text
+from ktui.tui.cli.text_table import row_line
+from ktui.tui.text.sanitise import safe
+from ktui.tui.views.tail.json_colours import highlight_json
+from ktui.widgets.text.cells import Tone
+from ktui.widgets.text.fitting import text_width
 
 MAX_CONCURRENT_SUBJECTS: Final = 8
 """The maximum number of subjects fetched concurrently."""

@@ -12,27 +12,27 @@ from typing import Any
 import click
 from msgspec import to_builtins
 
-from ktui._adapters.backups.backup import BackupOptions, backup_warnings, check_destination
-from ktui._adapters.backups.file_format import Header, Trailer
-from ktui._adapters.backups.verification import verify_backup
-from ktui._adapters.changes.backups import back_up_by_name, last_backup, track_backup
-from ktui._adapters.changes.guard import GuardName
-from ktui._adapters.changes.operations.restore_topic import RestoreTopicOperation
-from ktui._adapters.changes.plan import ChangeOutcome, ChangePlan
-from ktui._adapters.changes.restores.request import RestoreTopic
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.live.oneshot import open_cluster
-from ktui._adapters.parsing.timestamps import InvalidTimeError, parse_timestamp_ms
-from ktui._adapters.polling.scope import CHANGE
-from ktui._tui.cli.changes.change_command import parse_field_values
-from ktui._tui.cli.changes.change_progress import apply_with_progress, terminal_progress
-from ktui._tui.cli.changes.run_change import print_plan_notes, report_outcome
-from ktui._tui.cli.exits import ExitCode, print_error, print_note, run_command
-from ktui._tui.cli.guarded_clusters import for_reading, with_known_profiles
-from ktui._tui.cli.printing import print_change_result, print_lines, print_text
-from ktui._tui.text.backups import backup_summary
-from ktui._tui.text.formats import percent
-from ktui._tui.text.sanitise import safe
+from ktui.adapters.backups.backup import BackupOptions, backup_warnings, check_destination
+from ktui.adapters.backups.file_format import Header, Trailer
+from ktui.adapters.backups.verification import verify_backup
+from ktui.adapters.changes.backups import back_up_by_name, last_backup, track_backup
+from ktui.adapters.changes.guard import GuardName
+from ktui.adapters.changes.operations.restore_topic import RestoreTopicOperation
+from ktui.adapters.changes.plan import ChangeOutcome, ChangePlan
+from ktui.adapters.changes.restores.request import RestoreTopic
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.live.oneshot import open_cluster
+from ktui.adapters.parsing.timestamps import InvalidTimeError, parse_timestamp_ms
+from ktui.adapters.polling.scope import CHANGE
+from ktui.tui.cli.changes.change_command import parse_field_values
+from ktui.tui.cli.changes.change_progress import apply_with_progress, terminal_progress
+from ktui.tui.cli.changes.run_change import print_plan_notes, report_outcome
+from ktui.tui.cli.exits import ExitCode, print_error, print_note, run_command
+from ktui.tui.cli.guarded_clusters import for_reading, with_known_profiles
+from ktui.tui.cli.printing import print_change_result, print_lines, print_text
+from ktui.tui.text.backups import backup_summary
+from ktui.tui.text.formats import percent
+from ktui.tui.text.sanitise import safe
 
 
 def run_backup_command(target: ConnectionConfig, given: dict[str, Any]) -> None:

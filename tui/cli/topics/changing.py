@@ -10,33 +10,33 @@ from typing import Any
 
 import click
 
-from ktui._adapters.changes.executor import ChangeExecutor
-from ktui._adapters.changes.observer import is_unapplied
-from ktui._adapters.changes.operations.delete_topic import LATE_WRITE_WARNING
-from ktui._adapters.changes.operations.delete_topics import write_warnings
-from ktui._adapters.changes.outdated_plans import as_reviewed
-from ktui._adapters.changes.plan import ChangePlan
-from ktui._adapters.changes.shell import format_restore_command
-from ktui._adapters.changes.topic_checks import TopicMissingError
-from ktui._adapters.changes.topic_spec import DeleteTopic
-from ktui._adapters.changes.user_sources import planned_together
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.cluster.topic_ids import topic_id_text
-from ktui._adapters.common.formats import counted
-from ktui._adapters.live.oneshot import open_cluster
-from ktui._adapters.polling.scope import CHANGE
-from ktui._tui.cli.changes.change_command import CONFIRMED
-from ktui._tui.cli.changes.change_progress import apply_with_progress
-from ktui._tui.cli.changes.run_change import (
+from ktui.adapters.changes.executor import ChangeExecutor
+from ktui.adapters.changes.observer import is_unapplied
+from ktui.adapters.changes.operations.delete_topic import LATE_WRITE_WARNING
+from ktui.adapters.changes.operations.delete_topics import write_warnings
+from ktui.adapters.changes.outdated_plans import as_reviewed
+from ktui.adapters.changes.plan import ChangePlan
+from ktui.adapters.changes.shell import format_restore_command
+from ktui.adapters.changes.topic_checks import TopicMissingError
+from ktui.adapters.changes.topic_spec import DeleteTopic
+from ktui.adapters.changes.user_sources import planned_together
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.cluster.topic_ids import topic_id_text
+from ktui.adapters.common.formats import counted
+from ktui.adapters.live.oneshot import open_cluster
+from ktui.adapters.polling.scope import CHANGE
+from ktui.tui.cli.changes.change_command import CONFIRMED
+from ktui.tui.cli.changes.change_progress import apply_with_progress
+from ktui.tui.cli.changes.run_change import (
     check_confirmed_names,
     prompt_line,
     report_dry_run,
     report_lost,
     report_outcome,
 )
-from ktui._tui.cli.exits import ExitCode, print_error, print_note, run_command
-from ktui._tui.text.formats import number, size_with_unit
-from ktui._tui.text.sanitise import safe
+from ktui.tui.cli.exits import ExitCode, print_error, print_note, run_command
+from ktui.tui.text.formats import number, size_with_unit
+from ktui.tui.text.sanitise import safe
 
 
 def run_delete_command(target: ConnectionConfig, given: dict[str, Any]) -> None:

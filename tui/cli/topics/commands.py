@@ -9,15 +9,15 @@ from typing import Any, Final
 
 import click
 
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.common.errors import NothingToDoError, RequestError
-from ktui._tui.cli.changes.change_command import CONFIRMED, ChangeCommand
-from ktui._tui.cli.csv_output import csv_option
-from ktui._tui.cli.exits import run_command
-from ktui._tui.cli.help_pages import CommandGroup
-from ktui._tui.cli.options import connection_options, require_address
-from ktui._tui.cli.param_types import Bytes, Seconds
-from ktui._tui.cli.two_clusters import resolve_clusters, source_and_target_options
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.errors import NothingToDoError, RequestError
+from ktui.tui.cli.changes.change_command import CONFIRMED, ChangeCommand
+from ktui.tui.cli.csv_output import csv_option
+from ktui.tui.cli.exits import run_command
+from ktui.tui.cli.help_pages import CommandGroup
+from ktui.tui.cli.options import connection_options, require_address
+from ktui.tui.cli.param_types import Bytes, Seconds
+from ktui.tui.cli.two_clusters import resolve_clusters, source_and_target_options
 
 _MAX_IDLE_S: Final = 3_650 * 86_400
 _if_exists_option = click.option(
@@ -65,7 +65,7 @@ def topic() -> None:
 @connection_options
 def list_topics(target: ConnectionConfig, **given: Any) -> None:
     """List topics, or partitions with replication problems."""
-    from ktui._tui.cli.topics.reading import TopicListOptions, list_topics
+    from ktui.tui.cli.topics.reading import TopicListOptions, list_topics
 
     require_address(target)
     options = TopicListOptions(**given)
@@ -85,7 +85,7 @@ def describe_topics(
     target: ConnectionConfig, topics: tuple[str, ...], *, if_exists: bool, as_json: bool
 ) -> None:
     """Show a topic's partitions, replicas, ISR, offsets and configs."""
-    from ktui._tui.cli.topics.describing import describe_topics
+    from ktui.tui.cli.topics.describing import describe_topics
 
     require_address(target)
     run_command(lambda: describe_topics(target, topics, as_json=as_json, if_exists=if_exists))
@@ -101,7 +101,7 @@ def list_producers(target: ConnectionConfig, name: str, *, as_json: bool, as_csv
 
     Brokers track only idempotent producers, so other producers are not listed.
     """
-    from ktui._tui.cli.topics.producers import list_producers
+    from ktui.tui.cli.topics.producers import list_producers
 
     require_address(target)
     run_command(lambda: list_producers(target, name, as_json=as_json, as_csv=as_csv))
@@ -141,11 +141,11 @@ def show_keys(target: ConnectionConfig, name: str, *, schema_registry: str | Non
     Reads a sample of the last hour's committed records, or of a longer period if there are too few. The sample
     ends early after 64 MiB, or after four times --timeout.
     """
-    from ktui._tui.cli.topics.keys import show_keys
+    from ktui.tui.cli.topics.keys import show_keys
 
     require_address(target)
     if schema_registry:
-        from ktui._adapters.records.decoding.schemas import validate_registry_url
+        from ktui.adapters.records.decoding.schemas import validate_registry_url
 
         target = replace(target, schema_registry=validate_registry_url(schema_registry))
     run_command(lambda: show_keys(target, name, **given))
@@ -178,7 +178,7 @@ def show_traffic(
     Counts offsets by record timestamp, so the result includes transaction markers and follows the producers' clocks.
     Steps start at multiples of their length since the epoch. The limit is 20,000 steps.
     """
-    from ktui._tui.cli.topics.traffic import parse_period, show_traffic
+    from ktui.tui.cli.topics.traffic import parse_period, show_traffic
 
     since_ms, step_ms = parse_period(since, step_s, round(time.time() * 1000))
     require_address(target)
@@ -207,7 +207,7 @@ def review_topics(target: ConnectionConfig, **given: Any) -> None:
 
     Exits 0 even if there are findings, or some topics could not be checked.
     """
-    from ktui._tui.cli.topics.review import review_topics
+    from ktui.tui.cli.topics.review import review_topics
 
     require_address(target)
     run_command(lambda: review_topics(target, **given))
@@ -229,7 +229,7 @@ def diff_topics(
 
     Exits 1 if the topics differ, 2 if some could not be checked, and otherwise 0.
     """
-    from ktui._tui.cli.topics.diff import diff_topics
+    from ktui.tui.cli.topics.diff import diff_topics
 
     first, second = resolve_clusters(target, **profiles)
     if first is None:
@@ -259,7 +259,7 @@ def back_up_topic(target: ConnectionConfig, **given: Any) -> None:
     Nothing in the cluster is changed. Exits 1 if records are missing from the file, because they were deleted
     during the backup, or because a transaction stayed open for longer than --timeout.
     """
-    from ktui._tui.cli.topics.backup import run_backup_command
+    from ktui.tui.cli.topics.backup import run_backup_command
 
     run_backup_command(require_address(target), given)
 
@@ -290,8 +290,8 @@ class _ConditionalCommand(ChangeCommand):
     """A topic change that has `--if-exists` or `--if-not-exists`, and succeeds if that condition is not met."""
 
     async def finish(self, applying: Awaitable[int], given: Mapping[str, Any]) -> int:
-        from ktui._adapters.changes.operations.create_topic import is_existing_topic_error
-        from ktui._adapters.changes.topic_checks import TopicMissingError
+        from ktui.adapters.changes.operations.create_topic import is_existing_topic_error
+        from ktui.adapters.changes.topic_checks import TopicMissingError
 
         try:
             return await applying

@@ -6,28 +6,28 @@ import asyncio
 from collections.abc import Iterable, Mapping, Sequence
 from contextlib import suppress
 
-from ktui._adapters.client.confirmation.model import Confirmation
-from ktui._adapters.client.confirmation.topics import disputed_topic_error
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.cluster.model import ClusterSnapshot
-from ktui._adapters.cluster.topics import Topic
-from ktui._adapters.common.concurrency import gather_pair, in_background
-from ktui._adapters.common.errors import AdapterError
-from ktui._adapters.common.shell_words import Positional
-from ktui._adapters.common.suggestions import suggest
-from ktui._adapters.dlq.names import may_be_dead_letter_topic
-from ktui._adapters.live.oneshot import OpenCluster, open_cluster
-from ktui._adapters.polling.scope import Scope
-from ktui._adapters.polling.topic_details import TopicDetails, fetch_details_of_topics
-from ktui._adapters.topic_users.model import TopicUsers
-from ktui._tui.cli.colour import supports_colour
-from ktui._tui.cli.exits import ExitCode, print_error, print_note
-from ktui._tui.cli.printing import print_json, print_text
-from ktui._tui.cli.topics.json import describe_document
-from ktui._tui.cli.topics.snapshot import print_caveats, read_snapshot
-from ktui._tui.cli.topics.text import describe_lines
-from ktui._tui.cli.topics.users import gap_notes, user_fields, user_lines
-from ktui._tui.text.sanitise import safe
+from ktui.adapters.client.confirmation.model import Confirmation
+from ktui.adapters.client.confirmation.topics import disputed_topic_error
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.common.concurrency import gather_pair, in_background
+from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.common.shell_words import Positional
+from ktui.adapters.common.suggestions import suggest
+from ktui.adapters.dlq.names import may_be_dead_letter_topic
+from ktui.adapters.live.oneshot import OpenCluster, open_cluster
+from ktui.adapters.polling.scope import Scope
+from ktui.adapters.polling.topic_details import TopicDetails, fetch_details_of_topics
+from ktui.adapters.topic_users.model import TopicUsers
+from ktui.tui.cli.colour import supports_colour
+from ktui.tui.cli.exits import ExitCode, print_error, print_note
+from ktui.tui.cli.printing import print_json, print_text
+from ktui.tui.cli.topics.json import describe_document
+from ktui.tui.cli.topics.snapshot import print_caveats, read_snapshot
+from ktui.tui.cli.topics.text import describe_lines
+from ktui.tui.cli.topics.users import gap_notes, user_fields, user_lines
+from ktui.tui.text.sanitise import safe
 
 _Details = tuple[list[TopicDetails], Mapping[str, TopicUsers]]
 
@@ -107,7 +107,7 @@ async def _read_details(
     is_distant: bool = False,
 ) -> _Details:
     # Imported lazily, so that the first requests do not wait for the modules that read groups.
-    from ktui._adapters.topic_users.quick import find_topic_users
+    from ktui.adapters.topic_users.quick import find_topic_users
 
     topics = _existing(snapshot, names)
     return await gather_pair(
@@ -118,7 +118,7 @@ async def _read_details(
 
 async def _missing_topic_errors(cluster: OpenCluster, missing: Sequence[str]) -> list[str]:
     """Return an error message for each missing topic, with suggestions if the other names can be read quickly."""
-    from ktui._tui.cli.missing_names import LOOKUP_TIMEOUT_S, missing_messages
+    from ktui.tui.cli.missing_names import LOOKUP_TIMEOUT_S, missing_messages
 
     existing: list[str] = []
     with suppress(AdapterError, TimeoutError):
@@ -133,9 +133,9 @@ async def _describe_dead_letters(cluster: OpenCluster, topic: str) -> str | None
     Returns None for an ordinary topic. The imports are lazy because few topics need the modules that read
     records.
     """
-    from ktui._adapters.changes.optional_reads import best_effort, unknown_to_none
-    from ktui._adapters.dlq.causes import detect_dead_letter_writer
-    from ktui._tui.text.dlq import describe_dead_letter_topic
+    from ktui.adapters.changes.optional_reads import best_effort, unknown_to_none
+    from ktui.adapters.dlq.causes import detect_dead_letter_writer
+    from ktui.tui.text.dlq import describe_dead_letter_topic
 
     return describe_dead_letter_topic(
         topic, unknown_to_none(await best_effort(detect_dead_letter_writer(cluster.operator.admin, topic)))

@@ -6,18 +6,18 @@ from collections.abc import Sequence
 from contextlib import AsyncExitStack
 from typing import Final
 
-from ktui._adapters.cluster.mirror_topics import MirrorLog, aliases_of, remote_topic
-from ktui._adapters.common.concurrency import gather_pair
-from ktui._adapters.common.formats import counted
-from ktui._adapters.common.topic_patterns import matches
-from ktui._adapters.topic_diff.compare import Difference, DifferenceKind, compare_topics, select_topics
-from ktui._adapters.topic_diff.side import Side
-from ktui._adapters.topic_diff.unchecked import Unchecked
-from ktui._tui.cli.exits import ExitCode, print_error, print_note
-from ktui._tui.cli.printing import print_json, print_lines
-from ktui._tui.cli.text_table import table_lines
-from ktui._tui.cli.two_clusters import NamedCluster, open_named
-from ktui._tui.text.sanitise import safe
+from ktui.adapters.cluster.mirror_topics import MirrorLog, aliases_of, remote_topic
+from ktui.adapters.common.concurrency import gather_pair
+from ktui.adapters.common.formats import counted
+from ktui.adapters.common.topic_patterns import matches
+from ktui.adapters.topic_diff.compare import Difference, DifferenceKind, compare_topics, select_topics
+from ktui.adapters.topic_diff.side import Side
+from ktui.adapters.topic_diff.unchecked import Unchecked
+from ktui.tui.cli.exits import ExitCode, print_error, print_note
+from ktui.tui.cli.printing import print_json, print_lines
+from ktui.tui.cli.text_table import table_lines
+from ktui.tui.cli.two_clusters import NamedCluster, open_named
+from ktui.tui.text.sanitise import safe
 
 _EXISTENCE: Final = {
     DifferenceKind.MISSING: ("exists", "missing"),

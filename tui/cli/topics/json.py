@@ -5,18 +5,18 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping
 from typing import TYPE_CHECKING, Any
 
-from ktui._adapters.client.requests.config_values import ConfigValue
-from ktui._adapters.cluster.model import ClusterSnapshot
-from ktui._adapters.cluster.partition_states import described_partitions, partition_state, summarize_topic
-from ktui._adapters.cluster.partitions import Partition, partitions
-from ktui._adapters.cluster.problems.stalls import Stalls
-from ktui._adapters.cluster.topic_ids import topic_id_text
-from ktui._adapters.cluster.topics import Topic
-from ktui._adapters.rates.keys import MeasuredRate, RateMethod
-from ktui._tui.cli.cluster.status_json import fault_documents
+from ktui.adapters.client.requests.config_values import ConfigValue
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.cluster.partition_states import described_partitions, partition_state, summarize_topic
+from ktui.adapters.cluster.partitions import Partition, partitions
+from ktui.adapters.cluster.problems.stalls import Stalls
+from ktui.adapters.cluster.topic_ids import topic_id_text
+from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.rates.keys import MeasuredRate, RateMethod
+from ktui.tui.cli.cluster.status_json import fault_documents
 
 if TYPE_CHECKING:
-    from ktui._adapters.polling.topic_details import TopicDetails
+    from ktui.adapters.polling.topic_details import TopicDetails
 
 Json = dict[str, Any]
 

@@ -8,24 +8,24 @@ from base64 import b64encode
 from collections.abc import Iterator, Sequence
 from typing import Any, Final, NamedTuple
 
-from ktui._adapters.client.client import KafkaClient
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.client.leaders import unknown_topic
-from ktui._adapters.common.decoded_text import DecodedText, RecordPart
-from ktui._adapters.live.broker_lookup import BrokerLookup, create_broker_lookup
-from ktui._adapters.records.decoding.format_sample import sample_records
-from ktui._adapters.records.key_stats.model import KeyShare, KeyStats, Percentiles, SampleLimits
-from ktui._adapters.records.key_stats.sampler import TIMEOUTS_PER_SAMPLE, sample_keys
-from ktui._tui.cli.csv_output import print_csv
-from ktui._tui.cli.exits import ExitCode, print_note
-from ktui._tui.cli.fitting.width import fit_text, output_width
-from ktui._tui.cli.guarded_clusters import settle_masks
-from ktui._tui.cli.printing import print_lines, print_read_failures
-from ktui._tui.cli.progress_line import ProgressLine
-from ktui._tui.cli.records.decoding import create_decoder
-from ktui._tui.cli.text_table import table_lines
-from ktui._tui.text.formats import number, percent
-from ktui._tui.text.key_stats import (
+from ktui.adapters.client.client import KafkaClient
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.leaders import unknown_topic
+from ktui.adapters.common.decoded_text import DecodedText, RecordPart
+from ktui.adapters.live.broker_lookup import BrokerLookup, create_broker_lookup
+from ktui.adapters.records.decoding.format_sample import sample_records
+from ktui.adapters.records.key_stats.model import KeyShare, KeyStats, Percentiles, SampleLimits
+from ktui.adapters.records.key_stats.sampler import TIMEOUTS_PER_SAMPLE, sample_keys
+from ktui.tui.cli.csv_output import print_csv
+from ktui.tui.cli.exits import ExitCode, print_note
+from ktui.tui.cli.fitting.width import fit_text, output_width
+from ktui.tui.cli.guarded_clusters import settle_masks
+from ktui.tui.cli.printing import print_lines, print_read_failures
+from ktui.tui.cli.progress_line import ProgressLine
+from ktui.tui.cli.records.decoding import create_decoder
+from ktui.tui.cli.text_table import table_lines
+from ktui.tui.text.formats import number, percent
+from ktui.tui.text.key_stats import (
     decoding_failure,
     describe_sample,
     format_key,
@@ -35,7 +35,7 @@ from ktui._tui.text.key_stats import (
     summary_lines,
     unread_failures,
 )
-from ktui._widgets.text.cells import plain
+from ktui.widgets.text.cells import plain
 
 Json = dict[str, Any]
 _TITLES: Final = ("SHARE", "SAMPLED", "PARTITION", "KEY")

@@ -5,17 +5,17 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Any, Final
 
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.cluster.model import BrokerState
-from ktui._adapters.live.oneshot import open_cluster, require_topics
-from ktui._adapters.polling.topic_producers import TopicProducer, TopicProducers, fetch_topic_producers
-from ktui._tui.cli.cluster.status_json import fault_documents, iso_timestamp
-from ktui._tui.cli.csv_output import print_csv
-from ktui._tui.cli.exits import ExitCode, print_error
-from ktui._tui.cli.printing import print_json, print_lines, print_read_failures
-from ktui._tui.cli.text_table import table_lines
-from ktui._tui.text.open_transactions import describe_open_offsets
-from ktui._tui.text.sanitise import safe
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.cluster.model import BrokerState
+from ktui.adapters.live.oneshot import open_cluster, require_topics
+from ktui.adapters.polling.topic_producers import TopicProducer, TopicProducers, fetch_topic_producers
+from ktui.tui.cli.cluster.status_json import fault_documents, iso_timestamp
+from ktui.tui.cli.csv_output import print_csv
+from ktui.tui.cli.exits import ExitCode, print_error
+from ktui.tui.cli.printing import print_json, print_lines, print_read_failures
+from ktui.tui.cli.text_table import table_lines
+from ktui.tui.text.open_transactions import describe_open_offsets
+from ktui.tui.text.sanitise import safe
 
 _TITLES = ("PRODUCER", "EPOCH", "TRANSACTIONAL ID", "PARTITIONS", "LAST WRITE", "OPEN TRANSACTION")
 _CSV_COLUMNS: Final = (
@@ -33,7 +33,7 @@ async def list_producers(target: ConnectionConfig, name: str, *, as_json: bool, 
         snapshot = require_topics(await cluster.snapshot())
         topic = snapshot.topics.get(name)
         if topic is None:
-            from ktui._tui.cli.missing_names import missing_messages
+            from ktui.tui.cli.missing_names import missing_messages
 
             for message in missing_messages("Topic", [name], [known.name for known in snapshot.topics]):
                 print_error(message)

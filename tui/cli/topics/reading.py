@@ -6,23 +6,23 @@ from collections.abc import Iterable
 from dataclasses import replace
 from typing import Final
 
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.cluster.health import PartitionClass
-from ktui._adapters.cluster.model import ClusterSnapshot, ReadFailure
-from ktui._adapters.cluster.partition_states import is_under_replicated
-from ktui._adapters.cluster.problems.stalls import Stalls
-from ktui._adapters.live.oneshot import open_cluster
-from ktui._adapters.polling.scope import WHOLE_CLUSTER
-from ktui._frozen import frozen
-from ktui._tui.cli.cluster.status_json import ClassifiedPartition, partition_documents, unhealthy_partitions
-from ktui._tui.cli.colour import supports_colour
-from ktui._tui.cli.csv_output import print_csv
-from ktui._tui.cli.exits import ExitCode
-from ktui._tui.cli.printing import print_json, print_lines
-from ktui._tui.cli.saved_names import save_topics
-from ktui._tui.cli.topics.json import list_document
-from ktui._tui.cli.topics.snapshot import print_caveats, read_snapshot
-from ktui._tui.cli.topics.text import list_lines, problem_lines
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.cluster.health import PartitionClass
+from ktui.adapters.cluster.model import ClusterSnapshot, ReadFailure
+from ktui.adapters.cluster.partition_states import is_under_replicated
+from ktui.adapters.cluster.problems.stalls import Stalls
+from ktui.adapters.live.oneshot import open_cluster
+from ktui.adapters.polling.scope import WHOLE_CLUSTER
+from ktui.frozen import frozen
+from ktui.tui.cli.cluster.status_json import ClassifiedPartition, partition_documents, unhealthy_partitions
+from ktui.tui.cli.colour import supports_colour
+from ktui.tui.cli.csv_output import print_csv
+from ktui.tui.cli.exits import ExitCode
+from ktui.tui.cli.printing import print_json, print_lines
+from ktui.tui.cli.saved_names import save_topics
+from ktui.tui.cli.topics.json import list_document
+from ktui.tui.cli.topics.snapshot import print_caveats, read_snapshot
+from ktui.tui.cli.topics.text import list_lines, problem_lines
 
 _CSV_COLUMNS: Final = (
     "name",
@@ -84,7 +84,7 @@ async def list_topics(target: ConnectionConfig, question: TopicListOptions) -> i
         save_topics(target, snapshot)
         rates = None
         if question.rates_s is not None:
-            from ktui._adapters.rates.sampling.measure import measure_rates
+            from ktui.adapters.rates.sampling.measure import measure_rates
 
             measured = await measure_rates(cluster.pool, snapshot, question.rates_s)
             rates = measured.topics

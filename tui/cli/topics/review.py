@@ -7,25 +7,25 @@ from collections import Counter
 from collections.abc import Iterator, Sequence
 from typing import Any, Final
 
-from ktui._adapters.changes.shell import format_ktui_command
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.common.formats import and_more, counted
-from ktui._adapters.common.topic_patterns import matches
-from ktui._adapters.live.oneshot import open_cluster, require_topics
-from ktui._adapters.review.model import Finding, Skew, TopicReview, Unchecked, reclaimable_bytes
-from ktui._adapters.review.reviewer import TopicReviewer
-from ktui._tui.cli.cluster.status_json import fault_documents
-from ktui._tui.cli.colour import colourise, supports_colour
-from ktui._tui.cli.csv_output import print_csv
-from ktui._tui.cli.exits import ExitCode, print_error, print_note
-from ktui._tui.cli.fitting import prose
-from ktui._tui.cli.fitting.width import output_width
-from ktui._tui.cli.printing import print_json, print_read_failures, print_text
-from ktui._tui.cli.progress_line import ProgressLine
-from ktui._tui.text.formats import size
-from ktui._tui.text.sanitise import safe
-from ktui._tui.text.topic_review import describe_totals, explain
-from ktui._widgets.text.cells import Tone
+from ktui.adapters.changes.shell import format_ktui_command
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.formats import and_more, counted
+from ktui.adapters.common.topic_patterns import matches
+from ktui.adapters.live.oneshot import open_cluster, require_topics
+from ktui.adapters.review.model import Finding, Skew, TopicReview, Unchecked, reclaimable_bytes
+from ktui.adapters.review.reviewer import TopicReviewer
+from ktui.tui.cli.cluster.status_json import fault_documents
+from ktui.tui.cli.colour import colourise, supports_colour
+from ktui.tui.cli.csv_output import print_csv
+from ktui.tui.cli.exits import ExitCode, print_error, print_note
+from ktui.tui.cli.fitting import prose
+from ktui.tui.cli.fitting.width import output_width
+from ktui.tui.cli.printing import print_json, print_read_failures, print_text
+from ktui.tui.cli.progress_line import ProgressLine
+from ktui.tui.text.formats import size
+from ktui.tui.text.sanitise import safe
+from ktui.tui.text.topic_review import describe_totals, explain
+from ktui.widgets.text.cells import Tone
 
 _CSV_COLUMNS: Final = (
     "topic", "kind", "bytes", "partition", "offset", "summary", "evidence", "caveat", "fix", "command", "reclaimable",

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from ktui._adapters.cluster.model import VERSIONS, ClusterSnapshot, ReadFailure
-from ktui._adapters.common.suggestions import STATUS
-from ktui._adapters.live.oneshot import OpenCluster, require_topics
-from ktui._tui.cli.exits import print_error
-from ktui._tui.cli.printing import print_read_failures
+from ktui.adapters.cluster.model import VERSIONS, ClusterSnapshot, ReadFailure
+from ktui.adapters.common.suggestions import STATUS
+from ktui.adapters.live.oneshot import OpenCluster, require_topics
+from ktui.tui.cli.exits import print_error
+from ktui.tui.cli.printing import print_read_failures
 
 
 async def read_snapshot(cluster: OpenCluster) -> ClusterSnapshot:

@@ -5,26 +5,26 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING
 
-from ktui._adapters.client.requests.topic_settings import settings_from_configs
-from ktui._adapters.cluster.model import ClusterSnapshot
-from ktui._adapters.cluster.partition_states import described_partitions
-from ktui._adapters.cluster.partitions import Partition
-from ktui._adapters.cluster.problems.stalls import Stalls
-from ktui._adapters.cluster.topics import Topic
-from ktui._adapters.common.formats import counted
-from ktui._adapters.rates.keys import BytesRate, MeasuredRate
-from ktui._tui.cells.byte_rates import bytes_cell
-from ktui._tui.cli.cluster.partition_table import format_broker_ids, format_leader, partition_table
-from ktui._tui.cli.cluster.status_json import ClassifiedPartition
-from ktui._tui.cli.text_table import table_lines
-from ktui._tui.text.formats import UNKNOWN, number, rate, size, size_with_unit, topic_id
-from ktui._tui.text.partition_states import partition_state_text, topic_state_text
-from ktui._tui.text.sanitise import safe
-from ktui._tui.views.topic.deletion_status import describe_deletion
-from ktui._widgets.text.cells import TextRun, Tone, plain
+from ktui.adapters.client.requests.topic_settings import settings_from_configs
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.cluster.partition_states import described_partitions
+from ktui.adapters.cluster.partitions import Partition
+from ktui.adapters.cluster.problems.stalls import Stalls
+from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.common.formats import counted
+from ktui.adapters.rates.keys import BytesRate, MeasuredRate
+from ktui.tui.cells.byte_rates import bytes_cell
+from ktui.tui.cli.cluster.partition_table import format_broker_ids, format_leader, partition_table
+from ktui.tui.cli.cluster.status_json import ClassifiedPartition
+from ktui.tui.cli.text_table import table_lines
+from ktui.tui.text.formats import UNKNOWN, number, rate, size, size_with_unit, topic_id
+from ktui.tui.text.partition_states import partition_state_text, topic_state_text
+from ktui.tui.text.sanitise import safe
+from ktui.tui.views.topic.deletion_status import describe_deletion
+from ktui.widgets.text.cells import TextRun, Tone, plain
 
 if TYPE_CHECKING:
-    from ktui._adapters.polling.topic_details import TopicDetails
+    from ktui.adapters.polling.topic_details import TopicDetails
 
 _LIST_TITLES = ("TOPIC", "PARTITIONS", "RF", "MIN ISR", "SIZE", "HEALTH")
 _RATE_TITLES = ("MSG/S", "BYTES/S")

@@ -11,28 +11,28 @@ from typing import Any, Final
 
 import click
 
-from ktui._adapters.client.client import KafkaClient
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.common.errors import AdapterError
-from ktui._adapters.common.formats import counted
-from ktui._adapters.live.broker_lookup import create_broker_lookup
-from ktui._adapters.parsing.duration_text import format_exact_duration
-from ktui._adapters.parsing.timestamps import format_timestamp_ms, iso_utc, parse_timestamp_ms
-from ktui._adapters.rates.past.history import TrafficHistory, TrafficQuery
-from ktui._adapters.rates.past.model import Doubt, PastTraffic, TrafficSeries, TrafficStep, step_boundaries
-from ktui._past_rate import PastEstimate
-from ktui._tui.cli.csv_output import print_csv
-from ktui._tui.cli.exits import ExitCode, print_note
-from ktui._tui.cli.printing import print_json, print_text
-from ktui._tui.cli.progress_line import ProgressLine
-from ktui._tui.text.formats import rate
-from ktui._tui.text.past_traffic import traffic_notes
-from ktui._tui.text.sanitise import safe
-from ktui._tui.tty.charset import Charset, detect_charset
-from ktui._widgets.charts.area_chart import AreaData, area_chart
-from ktui._widgets.charts.chart_axes import TIME_STEPS_S, short_number
-from ktui._widgets.charts.sparklines import Glyphs
-from ktui._widgets.text.cells import plain
+from ktui.adapters.client.client import KafkaClient
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.common.formats import counted
+from ktui.adapters.live.broker_lookup import create_broker_lookup
+from ktui.adapters.parsing.duration_text import format_exact_duration
+from ktui.adapters.parsing.timestamps import format_timestamp_ms, iso_utc, parse_timestamp_ms
+from ktui.adapters.rates.past.history import TrafficHistory, TrafficQuery
+from ktui.adapters.rates.past.model import Doubt, PastTraffic, TrafficSeries, TrafficStep, step_boundaries
+from ktui.past_rate import PastEstimate
+from ktui.tui.cli.csv_output import print_csv
+from ktui.tui.cli.exits import ExitCode, print_note
+from ktui.tui.cli.printing import print_json, print_text
+from ktui.tui.cli.progress_line import ProgressLine
+from ktui.tui.text.formats import rate
+from ktui.tui.text.past_traffic import traffic_notes
+from ktui.tui.text.sanitise import safe
+from ktui.tui.tty.charset import Charset, detect_charset
+from ktui.widgets.charts.area_chart import AreaData, area_chart
+from ktui.widgets.charts.chart_axes import TIME_STEPS_S, short_number
+from ktui.widgets.charts.sparklines import Glyphs
+from ktui.widgets.text.cells import plain
 
 Json = dict[str, Any]
 MAX_STEPS: Final = 20_000

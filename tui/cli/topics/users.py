@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from typing import Any, Final
 
-from ktui._adapters.topic_users.model import TopicUser, TopicUsers
-from ktui._adapters.topic_users.wording import gap_text, labels_by_relation
-from ktui._tui.text.formats import first_few
-from ktui._tui.text.sanitise import safe
+from ktui.adapters.topic_users.model import TopicUser, TopicUsers
+from ktui.adapters.topic_users.wording import gap_text, labels_by_relation
+from ktui.tui.text.formats import first_few
+from ktui.tui.text.sanitise import safe
 
 _MAX_NAMES: Final = 10
 

@@ -6,12 +6,12 @@ from typing import Any
 
 import click
 
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._tui.cli.changes.change_command import ChangeCommand
-from ktui._tui.cli.csv_output import csv_option
-from ktui._tui.cli.exits import run_command
-from ktui._tui.cli.help_pages import CommandGroup
-from ktui._tui.cli.options import connection_options, require_address
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.tui.cli.changes.change_command import ChangeCommand
+from ktui.tui.cli.csv_output import csv_option
+from ktui.tui.cli.exits import run_command
+from ktui.tui.cli.help_pages import CommandGroup
+from ktui.tui.cli.options import connection_options, require_address
 
 
 @click.group(cls=CommandGroup)
@@ -34,7 +34,7 @@ def list_transactions(target: ConnectionConfig, **given: Any) -> None:
     Exits 1 if a transaction is hanging. Otherwise, exits 2 if a verdict is unknown or a partition could not be
     checked.
     """
-    from ktui._tui.cli.transactions.reading import list_transactions
+    from ktui.tui.cli.transactions.reading import list_transactions
 
     require_address(target)
     run_command(lambda: list_transactions(target, **given))

@@ -7,24 +7,24 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from typing import Any, Final
 
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.cluster.model import HIDDEN_TOPICS, ClusterSnapshot
-from ktui._adapters.common.formats import counted
-from ktui._adapters.groups.oneshot import GroupReader
-from ktui._adapters.groups.snapshot import GroupsSnapshot
-from ktui._adapters.groups.waiting import WaitingGroups
-from ktui._adapters.live.oneshot import OpenCluster, open_cluster, require_topics
-from ktui._adapters.transactions.model import PartitionTransaction, TransactionsSnapshot
-from ktui._adapters.transactions.poller import TransactionPoller
-from ktui._adapters.transactions.verdict import TransactionStatus
-from ktui._tui.cli.cluster.status_json import fault_documents, iso_timestamp
-from ktui._tui.cli.csv_output import print_csv
-from ktui._tui.cli.exits import ExitCode, print_error, print_note
-from ktui._tui.cli.printing import print_json, print_lines, print_read_failures
-from ktui._tui.cli.text_table import table_lines
-from ktui._tui.text.formats import number
-from ktui._tui.text.sanitise import safe
-from ktui._tui.text.transactions import abort_command, format_groups, format_transactional_id, verdict_reason
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.cluster.model import HIDDEN_TOPICS, ClusterSnapshot
+from ktui.adapters.common.formats import counted
+from ktui.adapters.groups.oneshot import GroupReader
+from ktui.adapters.groups.snapshot import GroupsSnapshot
+from ktui.adapters.groups.waiting import WaitingGroups
+from ktui.adapters.live.oneshot import OpenCluster, open_cluster, require_topics
+from ktui.adapters.transactions.model import PartitionTransaction, TransactionsSnapshot
+from ktui.adapters.transactions.poller import TransactionPoller
+from ktui.adapters.transactions.verdict import TransactionStatus
+from ktui.tui.cli.cluster.status_json import fault_documents, iso_timestamp
+from ktui.tui.cli.csv_output import print_csv
+from ktui.tui.cli.exits import ExitCode, print_error, print_note
+from ktui.tui.cli.printing import print_json, print_lines, print_read_failures
+from ktui.tui.cli.text_table import table_lines
+from ktui.tui.text.formats import number
+from ktui.tui.text.sanitise import safe
+from ktui.tui.text.transactions import abort_command, format_groups, format_transactional_id, verdict_reason
 
 _TITLES: Final = (
     "TOPIC", "PARTITION", "START OFFSET", "HELD BACK", "PRODUCER", "TRANSACTIONAL ID", "WAITING GROUPS", "VERDICT",
@@ -44,7 +44,7 @@ async def list_transactions(
     async with open_cluster(target, counts_hidden=not topics, with_timeline=False) as cluster:
         snapshot = require_topics(await cluster.snapshot())
         if missing := [name for name in dict.fromkeys(topics) if snapshot.topics.get(name) is None]:
-            from ktui._tui.cli.missing_names import missing_messages
+            from ktui.tui.cli.missing_names import missing_messages
 
             for message in missing_messages("Topic", missing, [topic.name for topic in snapshot.topics]):
                 print_error(message)

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 import click
 
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._tui.cli.changes.change_command import ChangeCommand
-from ktui._tui.cli.exits import run_command
-from ktui._tui.cli.help_pages import CommandGroup
-from ktui._tui.cli.options import connection_options, require_address
-from ktui._tui.cli.repeated_options import StrictCommand
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.tui.cli.changes.change_command import ChangeCommand
+from ktui.tui.cli.exits import run_command
+from ktui.tui.cli.help_pages import CommandGroup
+from ktui.tui.cli.options import connection_options, require_address
+from ktui.tui.cli.repeated_options import StrictCommand
 
 
 @click.group(cls=CommandGroup)
@@ -32,8 +32,8 @@ def check(target: ConnectionConfig, *, version: str | None, as_json: bool) -> No
     Exits 1 if there is a blocker, 2 if a check could not run, and otherwise 0. Manual checks do not affect the exit
     code.
     """
-    from ktui._adapters.upgrades.levels import NEWEST, parse_release
-    from ktui._tui.cli.upgrades.reading import check_upgrade
+    from ktui.adapters.upgrades.levels import NEWEST, parse_release
+    from ktui.tui.cli.upgrades.reading import check_upgrade
 
     require_address(target)
     release = NEWEST if version is None else parse_release(version)
@@ -48,7 +48,7 @@ def features(target: ConnectionConfig, *, as_json: bool) -> None:
 
     Controllers are included if ktui can connect to them. Exits 2 if a broker does not respond.
     """
-    from ktui._tui.cli.upgrades.reading import show_features
+    from ktui.tui.cli.upgrades.reading import show_features
 
     require_address(target)
     run_command(lambda: show_features(target, as_json=as_json))

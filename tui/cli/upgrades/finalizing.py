@@ -4,17 +4,17 @@ from __future__ import annotations
 
 from typing import Any
 
-from ktui._adapters.changes.guard import GuardName
-from ktui._adapters.changes.operations.finalize_upgrade import FinalizeUpgrade, FinalizeUpgradeOperation
-from ktui._adapters.changes.plan import ChangePlan
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.common.errors import NothingToDoError
-from ktui._adapters.live.oneshot import open_cluster
-from ktui._adapters.upgrades.levels import is_reversible
-from ktui._tui.cli.changes.change_command import parse_field_values
-from ktui._tui.cli.changes.run_change import execute_change, print_message
-from ktui._tui.cli.exits import ExitCode, print_error, print_note, run_command
-from ktui._tui.cli.printing import print_json
+from ktui.adapters.changes.guard import GuardName
+from ktui.adapters.changes.operations.finalize_upgrade import FinalizeUpgrade, FinalizeUpgradeOperation
+from ktui.adapters.changes.plan import ChangePlan
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.errors import NothingToDoError
+from ktui.adapters.live.oneshot import open_cluster
+from ktui.adapters.upgrades.levels import is_reversible
+from ktui.tui.cli.changes.change_command import parse_field_values
+from ktui.tui.cli.changes.run_change import execute_change, print_message
+from ktui.tui.cli.exits import ExitCode, print_error, print_note, run_command
+from ktui.tui.cli.printing import print_json
 
 
 def handle_finalize(target: ConnectionConfig, given: dict[str, Any]) -> None:

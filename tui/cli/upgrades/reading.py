@@ -9,17 +9,17 @@ from contextlib import contextmanager
 from functools import partial
 from typing import Final
 
-from ktui._adapters.changes.shell import format_ktui_command
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.common.errors import NotSupportedError, RequestError
-from ktui._adapters.live.advice import with_advice
-from ktui._adapters.live.oneshot import open_cluster
-from ktui._adapters.upgrades.check import UpgradeCheck
-from ktui._adapters.upgrades.facts import Evidence
-from ktui._adapters.upgrades.levels import Release
-from ktui._tui.cli.exits import ExitCode, print_error, print_note, write_error
-from ktui._tui.cli.printing import print_json, print_lines, print_text
-from ktui._tui.cli.upgrades.text import feature_lines, features_document, report_document, report_lines
+from ktui.adapters.changes.shell import format_ktui_command
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.errors import NotSupportedError, RequestError
+from ktui.adapters.live.advice import with_advice
+from ktui.adapters.live.oneshot import open_cluster
+from ktui.adapters.upgrades.check import UpgradeCheck
+from ktui.adapters.upgrades.facts import Evidence
+from ktui.adapters.upgrades.levels import Release
+from ktui.tui.cli.exits import ExitCode, print_error, print_note, write_error
+from ktui.tui.cli.printing import print_json, print_lines, print_text
+from ktui.tui.cli.upgrades.text import feature_lines, features_document, report_document, report_lines
 
 _EXIT_CODES: Final = {True: ExitCode.DONE, False: ExitCode.UNHEALTHY, None: ExitCode.NO_CONNECTION}
 _LOG_INTERVAL_S: Final = 2.0

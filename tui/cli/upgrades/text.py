@@ -6,14 +6,14 @@ from collections.abc import Iterator, Sequence
 from itertools import groupby
 from typing import Final
 
-from ktui._adapters.client.requests.api_versions import METADATA_VERSION
-from ktui._adapters.common.suggestions import naming_cluster
-from ktui._adapters.upgrades.facts import Evidence, Node, UpgradeFacts
-from ktui._adapters.upgrades.findings import Finding, UpgradeReport
-from ktui._adapters.upgrades.levels import level_text
-from ktui._tui.cli.text_table import table_lines
-from ktui._tui.text.sanitise import safe
-from ktui._tui.text.upgrade import (
+from ktui.adapters.client.requests.api_versions import METADATA_VERSION
+from ktui.adapters.common.suggestions import naming_cluster
+from ktui.adapters.upgrades.facts import Evidence, Node, UpgradeFacts
+from ktui.adapters.upgrades.findings import Finding, UpgradeReport
+from ktui.adapters.upgrades.levels import level_text
+from ktui.tui.cli.text_table import table_lines
+from ktui.tui.text.sanitise import safe
+from ktui.tui.text.upgrade import (
     describe_cluster_state,
     describe_readiness,
     describe_reversibility,

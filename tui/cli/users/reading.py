@@ -4,16 +4,16 @@ from __future__ import annotations
 
 from typing import Any
 
-from ktui._adapters.acls.model import ScramUser
-from ktui._adapters.acls.queries import fetch_users
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.live.oneshot import open_cluster
-from ktui._adapters.polling.scope import BROKERS
-from ktui._tui.cli.csv_output import print_csv
-from ktui._tui.cli.exits import ExitCode
-from ktui._tui.cli.printing import print_json, print_lines
-from ktui._tui.cli.text_table import screen_table_lines
-from ktui._tui.views.users.rows import USER_COLUMNS, user_rows
+from ktui.adapters.acls.model import ScramUser
+from ktui.adapters.acls.queries import fetch_users
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.live.oneshot import open_cluster
+from ktui.adapters.polling.scope import BROKERS
+from ktui.tui.cli.csv_output import print_csv
+from ktui.tui.cli.exits import ExitCode
+from ktui.tui.cli.printing import print_json, print_lines
+from ktui.tui.cli.text_table import screen_table_lines
+from ktui.tui.views.users.rows import USER_COLUMNS, user_rows
 
 
 async def list_users(target: ConnectionConfig, *, as_json: bool, as_csv: bool = False) -> int:

@@ -9,11 +9,11 @@ from typing import Any, Final
 import click
 from click.core import ParameterSource
 
-from ktui._tui.cli.connect_option import connect_option
-from ktui._tui.cli.exits import run_command
-from ktui._tui.cli.help_pages import CliCommand
-from ktui._tui.cli.options import add_connection_options
-from ktui._tui.cli.param_types import Bytes, Seconds
+from ktui.tui.cli.connect_option import connect_option
+from ktui.tui.cli.exits import run_command
+from ktui.tui.cli.help_pages import CliCommand
+from ktui.tui.cli.options import add_connection_options
+from ktui.tui.cli.param_types import Bytes, Seconds
 
 _OMITTED_OPTIONS: Final = {"profile": None, "read_only": False, "allow_writes": False}
 """The standard options that `watch` omits, with their defaults. It takes several profiles and changes nothing."""
@@ -126,10 +126,10 @@ def watch(
 
     Runs until interrupted and never changes the cluster. Send SIGUSR1 to retry after an authentication failure.
     """
-    from ktui._adapters.recordings.directories.writer import RecordingRetention
-    from ktui._tui.cli.log import start_log
-    from ktui._tui.cli.watch import runner
-    from ktui._tui.cli.watch.selection import select_watch_targets
+    from ktui.adapters.recordings.directories.writer import RecordingRetention
+    from ktui.tui.cli.log import start_log
+    from ktui.tui.cli.watch import runner
+    from ktui.tui.cli.watch.selection import select_watch_targets
 
     if not record and (record is not None or record_keep or record_max_size):
         raise click.UsageError("recording requires a directory. Use --record DIR")

@@ -8,16 +8,16 @@ import time
 from collections.abc import Mapping, Sequence
 from typing import Final
 
-from ktui._adapters.alerts.model import Alert
-from ktui._adapters.alerts.payloads import alert_document
-from ktui._adapters.common.formats import counted
-from ktui._adapters.common.suggestions import naming_cluster
-from ktui._adapters.problems.model import Problem
-from ktui._tui.cli.watch.printer import BackgroundPrinter
-from ktui._tui.problems.commands import next_command
-from ktui._tui.problems.descriptions import describe_effect, problem_title, shell_step
-from ktui._tui.text.formats import age
-from ktui._tui.text.sanitise import safe
+from ktui.adapters.alerts.model import Alert
+from ktui.adapters.alerts.payloads import alert_document
+from ktui.adapters.common.formats import counted
+from ktui.adapters.common.suggestions import naming_cluster
+from ktui.adapters.problems.model import Problem
+from ktui.tui.cli.watch.printer import BackgroundPrinter
+from ktui.tui.problems.commands import next_command
+from ktui.tui.problems.descriptions import describe_effect, problem_title, shell_step
+from ktui.tui.text.formats import age
+from ktui.tui.text.sanitise import safe
 
 _OUTPUT: Final = BackgroundPrinter(1)
 _ERRORS: Final = BackgroundPrinter(2)

@@ -11,30 +11,30 @@ from functools import partial
 from pathlib import Path
 from typing import Final
 
-from ktui._adapters.alerts.model import TEST, Alert
-from ktui._adapters.alerts.receivers import (
+from ktui.adapters.alerts.model import TEST, Alert
+from ktui.adapters.alerts.receivers import (
     AlertDeliveryError,
     AlertRejectedError,
     CommandReceiver,
     Receiver,
     WebReceiver,
 )
-from ktui._adapters.common import daemon_thread
-from ktui._adapters.common.addresses import Address, parse_addresses
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.common.secret import Secret
-from ktui._adapters.metrics.offset_poller import PERIOD_S
-from ktui._adapters.metrics.server import PATH, MetricsServer
-from ktui._adapters.problems.model import Severity
-from ktui._adapters.recordings.directories.writer import RecordingRetention
-from ktui._adapters.watch.recording import WatchRecorder
-from ktui._adapters.watch.watcher import ClusterWatcher, WatchConfig
-from ktui._frozen import frozen
-from ktui._tui.cli.exits import ExitCode
-from ktui._tui.cli.printing import print_json, print_lines
-from ktui._tui.cli.watch.output import alert_annotations, log_status, print_alert
-from ktui._tui.cli.watch.selection import WatchTarget
-from ktui._tui.text.sanitise import safe
+from ktui.adapters.common import daemon_thread
+from ktui.adapters.common.addresses import Address, parse_addresses
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.common.secret import Secret
+from ktui.adapters.metrics.offset_poller import PERIOD_S
+from ktui.adapters.metrics.server import PATH, MetricsServer
+from ktui.adapters.problems.model import Severity
+from ktui.adapters.recordings.directories.writer import RecordingRetention
+from ktui.adapters.watch.recording import WatchRecorder
+from ktui.adapters.watch.watcher import ClusterWatcher, WatchConfig
+from ktui.frozen import frozen
+from ktui.tui.cli.exits import ExitCode
+from ktui.tui.cli.printing import print_json, print_lines
+from ktui.tui.cli.watch.output import alert_annotations, log_status, print_alert
+from ktui.tui.cli.watch.selection import WatchTarget
+from ktui.tui.text.sanitise import safe
 
 GIL_SWITCH_INTERVAL_S: Final = 0.001
 """The thread switch interval. A metrics request waits for the GIL about a dozen times, and Python's default of

@@ -9,28 +9,28 @@ from dataclasses import replace
 from functools import partial
 from typing import Any, Final
 
-from ktui._adapters.alerts.receivers import Receiver, WebReceiver
-from ktui._adapters.client.connections.cluster_options import options_with_zookeeper
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.common.open_files import raise_open_file_limit
-from ktui._frozen import frozen
-from ktui._tui.cli.connect_option import with_connect
-from ktui._tui.cli.connection_notes import print_connection_notes
-from ktui._tui.cli.console import primary_address
-from ktui._tui.cli.options import require_address
-from ktui._tui.cli.target import (
+from ktui.adapters.alerts.receivers import Receiver, WebReceiver
+from ktui.adapters.client.connections.cluster_options import options_with_zookeeper
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.common.open_files import raise_open_file_limit
+from ktui.frozen import frozen
+from ktui.tui.cli.connect_option import with_connect
+from ktui.tui.cli.connection_notes import print_connection_notes
+from ktui.tui.cli.console import primary_address
+from ktui.tui.cli.options import require_address
+from ktui.tui.cli.target import (
     ADDRESSES,
     NO_ADDRESS,
     is_on_command_line,
     target_from_options,
     without_environment,
 )
-from ktui._tui.profiles.alert_table import resolve_alert_urls
-from ktui._tui.profiles.config import read_config
-from ktui._tui.profiles.connection import unattended_connection_config
-from ktui._tui.profiles.profile import Profile
-from ktui._tui.profiles.table import ConfigTable
+from ktui.tui.profiles.alert_table import resolve_alert_urls
+from ktui.tui.profiles.config import read_config
+from ktui.tui.profiles.connection import unattended_connection_config
+from ktui.tui.profiles.profile import Profile
+from ktui.tui.profiles.table import ConfigTable
 
 _SINGLE_CLUSTER_OPTIONS: Final = (
     *NO_ADDRESS, "via", "live_log", "expect_cluster_id", "configs_from_brokers",

@@ -5,8 +5,8 @@ from __future__ import annotations
 from itertools import islice
 from typing import Final, NamedTuple, Self
 
-from ktui._adapters.cluster.model import ClusterSnapshot
-from ktui._adapters.cluster.topic_names import OFFSETS_TOPIC
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.cluster.topic_names import OFFSETS_TOPIC
 
 _MAX_TOPICS: Final = 50
 _MAX_READ_LAG: Final = 20

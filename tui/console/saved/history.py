@@ -8,12 +8,12 @@ from dataclasses import dataclass, replace
 from itertools import accumulate, dropwhile
 from typing import Final
 
-from ktui._adapters.cluster.events import SourceName, Stamp
-from ktui._adapters.timeline.entries import TimelineEntry
-from ktui._adapters.timeline.event_group import EventGroup, TimelineSnapshot
-from ktui._adapters.timeline.kinds import EventKind
-from ktui._tui.console.saved.run_file import MAX_GROUPS, Run
-from ktui._tui.text.formats import age
+from ktui.adapters.cluster.events import SourceName, Stamp
+from ktui.adapters.timeline.entries import TimelineEntry
+from ktui.adapters.timeline.event_group import EventGroup, TimelineSnapshot
+from ktui.adapters.timeline.kinds import EventKind
+from ktui.tui.console.saved.run_file import MAX_GROUPS, Run
+from ktui.tui.text.formats import age
 
 MAX_AGE_S: Final = 14 * 86_400.0
 _FIRST_ID: Final = 1 << 40

@@ -7,15 +7,15 @@ from concurrent.futures import Future, ThreadPoolExecutor, wait
 from pathlib import Path
 from typing import TYPE_CHECKING, Final
 
-from ktui._adapters.cluster.model import ClusterSnapshot
-from ktui._adapters.timeline.event_group import EMPTY_TIMELINE, EventGroup, TimelineSnapshot
-from ktui._tui.console.saved.fingerprint import Fingerprint
-from ktui._tui.console.saved.history import join_runs, with_history
-from ktui._tui.console.saved.run_file import Run, Sort, SortChoice
-from ktui._tui.console.saved.store import RunStore
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.timeline.event_group import EMPTY_TIMELINE, EventGroup, TimelineSnapshot
+from ktui.tui.console.saved.fingerprint import Fingerprint
+from ktui.tui.console.saved.history import join_runs, with_history
+from ktui.tui.console.saved.run_file import Run, Sort, SortChoice
+from ktui.tui.console.saved.store import RunStore
 
 if TYPE_CHECKING:
-    from ktui._adapters.live.state_publisher import ClusterState
+    from ktui.adapters.live.state_publisher import ClusterState
 
 MAX_COMMANDS: Final = 100
 SAVE_INTERVAL_S: Final = 5.0

@@ -7,12 +7,12 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import field, replace
 from typing import Any, Final, NamedTuple, TypeVar
 
-from ktui._adapters.cluster.events import SourceName, Stamp
-from ktui._adapters.timeline.entries import EntryCause, EntryValue, TimelineEntry
-from ktui._adapters.timeline.event_group import EventGroup
-from ktui._adapters.timeline.kinds import EventKind
-from ktui._frozen import frozen
-from ktui._tui.console.saved.fingerprint import NO_FINGERPRINT, Fingerprint
+from ktui.adapters.cluster.events import SourceName, Stamp
+from ktui.adapters.timeline.entries import EntryCause, EntryValue, TimelineEntry
+from ktui.adapters.timeline.event_group import EventGroup
+from ktui.adapters.timeline.kinds import EventKind
+from ktui.frozen import frozen
+from ktui.tui.console.saved.fingerprint import NO_FINGERPRINT, Fingerprint
 
 FORMAT: Final = 1
 MAX_GROUPS: Final = 500

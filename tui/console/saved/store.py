@@ -10,10 +10,10 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Final
 
-from ktui._adapters.common.atomic_file import write_atomically
-from ktui._tui.console.saved.run_file import Run, decode_run, encode_run
+from ktui.adapters.common.atomic_file import write_atomically
+from ktui.tui.console.saved.run_file import Run, decode_run, encode_run
 
-log = logging.getLogger("ktui.tui.console._saved.store")
+log = logging.getLogger(__name__)
 
 MAX_BYTES: Final = 4 << 20
 MAX_RUNS: Final = 100

@@ -5,13 +5,13 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from typing import TYPE_CHECKING, Final
 
-from ktui._adapters.changes.operations.produce import HEADERS, ProduceProgress
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.records.writing.lines import parse_header
-from ktui._adapters.records.writing.new_records import Header, NewRecord
+from ktui.adapters.changes.operations.produce import HEADERS, ProduceProgress
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.records.writing.lines import parse_header
+from ktui.adapters.records.writing.new_records import Header, NewRecord
 
 if TYPE_CHECKING:
-    from ktui._adapters.records.encoding.topic_encoders import TopicEncoders
+    from ktui.adapters.records.encoding.topic_encoders import TopicEncoders
 
 TEXT: Final = "text"
 TOMBSTONE: Final = "null (tombstone)"

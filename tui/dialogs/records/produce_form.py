@@ -7,25 +7,25 @@ from dataclasses import replace
 from functools import partial
 from typing import TYPE_CHECKING
 
-from ktui._adapters.changes.operations.produce import HEADERS, KEY, PARTITION, Produce
-from ktui._adapters.common.decoded_text import RecordPart
-from ktui._adapters.common.errors import AdapterError, ConfigError
-from ktui._adapters.common.schema_file import SchemaFile, find_schema_file
-from ktui._adapters.records.writing.new_records import NewRecord
-from ktui._frozen import frozen
-from ktui._tui.console.feed_calls import run_on_feed
-from ktui._tui.console.state import ConsoleState
-from ktui._tui.dialogs.change_form import input_spec
-from ktui._tui.dialogs.change_plan import target_line
-from ktui._tui.dialogs.records import new_record
-from ktui._tui.text.sanitise import safe
-from ktui._widgets.forms.form import FormOutcome, FormScreen
-from ktui._widgets.forms.form_fields import FieldKind, FieldSpec
-from ktui._widgets.text.cells import TextRun, Tone, line
+from ktui.adapters.changes.operations.produce import HEADERS, KEY, PARTITION, Produce
+from ktui.adapters.common.decoded_text import RecordPart
+from ktui.adapters.common.errors import AdapterError, ConfigError
+from ktui.adapters.common.schema_file import SchemaFile, find_schema_file
+from ktui.adapters.records.writing.new_records import NewRecord
+from ktui.frozen import frozen
+from ktui.tui.console.feed_calls import run_on_feed
+from ktui.tui.console.state import ConsoleState
+from ktui.tui.dialogs.change_form import input_spec
+from ktui.tui.dialogs.change_plan import target_line
+from ktui.tui.dialogs.records import new_record
+from ktui.tui.text.sanitise import safe
+from ktui.widgets.forms.form import FormOutcome, FormScreen
+from ktui.widgets.forms.form_fields import FieldKind, FieldSpec
+from ktui.widgets.text.cells import TextRun, Tone, line
 
 if TYPE_CHECKING:
-    from ktui._adapters.live.connect import LiveCluster
-    from ktui._adapters.records.encoding.topic_encoders import TopicEncoders
+    from ktui.adapters.live.connect import LiveCluster
+    from ktui.adapters.records.encoding.topic_encoders import TopicEncoders
 
 
 @frozen
@@ -87,7 +87,7 @@ class ProduceForm(FormScreen):
 
     async def _schema_warning(self, record: NewRecord) -> str:
         """Return a warning, once, if the topic has a schema that the record lacks."""
-        from ktui._adapters.schemas.plain_records import describe_unencoded, look_up_schemas
+        from ktui.adapters.schemas.plain_records import describe_unencoded, look_up_schemas
 
         if self._accepts_plain_text or not self._state.settings.schema_registry:
             return ""
@@ -112,8 +112,8 @@ class ProduceForm(FormScreen):
         files = self._state.settings.schema_files
         if not files:
             return None
-        from ktui._adapters.records.encoding.topic_encoders import load_file_encoders
-        from ktui._adapters.schemas.subjects import call_registry
+        from ktui.adapters.records.encoding.topic_encoders import load_file_encoders
+        from ktui.adapters.schemas.subjects import call_registry
 
         return await call_registry(partial(load_file_encoders, files, self._topic))
 

@@ -5,20 +5,20 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, ClassVar, Final, Generic, TypeVar
 
-from ktui._adapters.acls.queries import has_no_authorizer
-from ktui._adapters.client.connections.blocking.policy import Purpose, sending_as
-from ktui._adapters.cluster.model import ReadFailure
-from ktui._adapters.common.steps import Steps
-from ktui._tui.console.state import ConsoleState
-from ktui._tui.text.formats import number
-from ktui._tui.views.acls import rows as acl_rows
-from ktui._tui.views.periodic_reader import PeriodicReader
-from ktui._tui.views.table_view import TableView
-from ktui._widgets.tables.rows import Row, RowModel, TupleModel
-from ktui._widgets.text.cells import Line, TextRun, Tone
+from ktui.adapters.acls.queries import has_no_authorizer
+from ktui.adapters.client.connections.blocking.policy import Purpose, sending_as
+from ktui.adapters.cluster.model import ReadFailure
+from ktui.adapters.common.steps import Steps
+from ktui.tui.console.state import ConsoleState
+from ktui.tui.text.formats import number
+from ktui.tui.views.acls import rows as acl_rows
+from ktui.tui.views.periodic_reader import PeriodicReader
+from ktui.tui.views.table_view import TableView
+from ktui.widgets.tables.rows import Row, RowModel, TupleModel
+from ktui.widgets.text.cells import Line, TextRun, Tone
 
 if TYPE_CHECKING:
-    from ktui._adapters.live.connect import LiveCluster
+    from ktui.adapters.live.connect import LiveCluster
 
 T = TypeVar("T")
 PERIOD_S: Final = 5.0

@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-from ktui._adapters.changes.operations.delete_acls import DeleteAcls
-from ktui._adapters.changes.registry import OPERATIONS_BY_NAME
-from ktui._tui.actions.selection import Selection
-from ktui._tui.dialogs.host import DialogHost, show_change
-from ktui._tui.dialogs.opening import prompt_for_change
-from ktui._tui.resources.acls import SelectedAcl
+from ktui.adapters.changes.operations.delete_acls import DeleteAcls
+from ktui.adapters.changes.registry import OPERATIONS_BY_NAME
+from ktui.tui.actions.selection import Selection
+from ktui.tui.dialogs.host import DialogHost, show_change
+from ktui.tui.dialogs.opening import prompt_for_change
+from ktui.tui.resources.acls import SelectedAcl
 
 
 async def prompt_create_acls(app: DialogHost, chosen: Selection) -> None:

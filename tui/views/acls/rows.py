@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Sequence
 from typing import Final
 
-from ktui._adapters.acls.evaluate import OPERATIONS, AccessDecision, AccessVerdict, evaluate_all_operations
-from ktui._adapters.acls.indirect_grants import UNKNOWN_GRANTS, IndirectGrants
-from ktui._adapters.acls.model import (
+from ktui.adapters.acls.evaluate import OPERATIONS, AccessDecision, AccessVerdict, evaluate_all_operations
+from ktui.adapters.acls.indirect_grants import UNKNOWN_GRANTS, IndirectGrants
+from ktui.adapters.acls.model import (
     ALL_OPERATIONS,
     ANY_HOST,
     ANY_NAME,
@@ -18,11 +18,11 @@ from ktui._adapters.acls.model import (
     ResourceKind,
     quote_if_padded,
 )
-from ktui._adapters.client.protocol.acl_operation import AclOperation
-from ktui._tui.text.access import access_label
-from ktui._tui.text.sanitise import safe
-from ktui._widgets.tables.rows import Row
-from ktui._widgets.text.cells import Align, ColumnSpec, Line, TextRun, Tone, line
+from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.tui.text.access import access_label
+from ktui.tui.text.sanitise import safe
+from ktui.widgets.tables.rows import Row
+from ktui.widgets.text.cells import Align, ColumnSpec, Line, TextRun, Tone, line
 
 ACL_COLUMNS: Final = (
     ColumnSpec("principal", "PRINCIPAL", 22, min_width=14, holds_names=True),

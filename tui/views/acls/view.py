@@ -5,18 +5,18 @@ from __future__ import annotations
 from collections.abc import Hashable
 from typing import TYPE_CHECKING
 
-from ktui._adapters.acls.model import AclEntry
-from ktui._adapters.acls.queries import fetch_acls
-from ktui._tui.actions.selection import Selection
-from ktui._tui.resources.acls import SelectedAcl
-from ktui._tui.subject import NO_SUBJECT, Kind, Subject, subject_of
-from ktui._tui.views.acls import rows as acl_rows
-from ktui._tui.views.acls.access_view import AccessView
-from ktui._tui.views.help_page import HelpPage
-from ktui._widgets.tables.rows import Row
+from ktui.adapters.acls.model import AclEntry
+from ktui.adapters.acls.queries import fetch_acls
+from ktui.tui.actions.selection import Selection
+from ktui.tui.resources.acls import SelectedAcl
+from ktui.tui.subject import NO_SUBJECT, Kind, Subject, subject_of
+from ktui.tui.views.acls import rows as acl_rows
+from ktui.tui.views.acls.access_view import AccessView
+from ktui.tui.views.help_page import HelpPage
+from ktui.widgets.tables.rows import Row
 
 if TYPE_CHECKING:
-    from ktui._adapters.live.connect import LiveCluster
+    from ktui.adapters.live.connect import LiveCluster
 
 
 class AclsView(AccessView[AclEntry]):

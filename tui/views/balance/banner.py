@@ -6,12 +6,12 @@ import asyncio
 import contextlib
 from typing import Final
 
-from ktui._tui.actions.commands import BY_NAME, how_to_run
-from ktui._tui.console.state import ConsoleState
-from ktui._tui.text.sanitise import safe
-from ktui._tui.views.balance.running import RUNNING
-from ktui._widgets.lines.lines_panel import LinesPanel
-from ktui._widgets.text.cells import Line, TextRun, Tone, line
+from ktui.tui.actions.commands import BY_NAME, how_to_run
+from ktui.tui.console.state import ConsoleState
+from ktui.tui.text.sanitise import safe
+from ktui.tui.views.balance.running import RUNNING
+from ktui.widgets.lines.lines_panel import LinesPanel
+from ktui.widgets.text.cells import Line, TextRun, Tone, line
 
 _CHECK_INTERVAL_S: Final = 5.0
 
@@ -78,7 +78,7 @@ class BalanceBanner(LinesPanel):
 
 def _has_journal(cluster_id: str) -> bool:
     """Return whether a balance of this cluster is saved. The imports are kept off the UI thread."""
-    from ktui._adapters.changes.audit import default_state_directory
-    from ktui._adapters.changes.reassignments.batched.journal import journal_path
+    from ktui.adapters.changes.audit import default_state_directory
+    from ktui.adapters.changes.reassignments.batched.journal import journal_path
 
     return journal_path(default_state_directory(), cluster_id).exists()

@@ -6,33 +6,33 @@ import asyncio
 from functools import partial
 from typing import TYPE_CHECKING
 
-from ktui._adapters.changes.operations.balance import BalanceDisksOperation
-from ktui._adapters.changes.operations.cancel_balance import CancelBalance
-from ktui._adapters.changes.operations.resume_balance import ResumeBalanceOperation
-from ktui._adapters.changes.reassignments.balance_request import (
+from ktui.adapters.changes.operations.balance import BalanceDisksOperation
+from ktui.adapters.changes.operations.cancel_balance import CancelBalance
+from ktui.adapters.changes.operations.resume_balance import ResumeBalanceOperation
+from ktui.adapters.changes.reassignments.balance_request import (
     DEFAULT_TEXTS,
     RequestedSettings,
     settings_texts,
 )
-from ktui._adapters.changes.reassignments.batched.journal import MoveJournal
-from ktui._adapters.changes.reassignments.batched.journal_file import find_journal
-from ktui._adapters.changes.reassignments.broker_rates import format_rate
-from ktui._adapters.common.formats import counted
-from ktui._adapters.problems.model import ProblemKind
-from ktui._tui.actions.page_stack import Location, ScreenName
-from ktui._tui.actions.selection import Selection
-from ktui._tui.console.feed_calls import run_on_feed
-from ktui._tui.dialogs.host import DialogFactory, DialogHost, show_change
-from ktui._tui.dialogs.opening import show_change_form
-from ktui._tui.problems.commands import DISK_RELIEF_PERCENT
-from ktui._tui.resources.brokers import SelectedBroker
-from ktui._tui.text.formats import ids, number
-from ktui._tui.views.balance.dialog import BalanceDialog, CancelBalanceDialog
-from ktui._tui.views.balance.running import RUNNING
-from ktui._tui.views.messages import Navigate
+from ktui.adapters.changes.reassignments.batched.journal import MoveJournal
+from ktui.adapters.changes.reassignments.batched.journal_file import find_journal
+from ktui.adapters.changes.reassignments.broker_rates import format_rate
+from ktui.adapters.common.formats import counted
+from ktui.adapters.problems.model import ProblemKind
+from ktui.tui.actions.page_stack import Location, ScreenName
+from ktui.tui.actions.selection import Selection
+from ktui.tui.console.feed_calls import run_on_feed
+from ktui.tui.dialogs.host import DialogFactory, DialogHost, show_change
+from ktui.tui.dialogs.opening import show_change_form
+from ktui.tui.problems.commands import DISK_RELIEF_PERCENT
+from ktui.tui.resources.brokers import SelectedBroker
+from ktui.tui.text.formats import ids, number
+from ktui.tui.views.balance.dialog import BalanceDialog, CancelBalanceDialog
+from ktui.tui.views.balance.running import RUNNING
+from ktui.tui.views.messages import Navigate
 
 if TYPE_CHECKING:
-    from ktui._adapters.live.connect import LiveCluster
+    from ktui.adapters.live.connect import LiveCluster
 
 
 async def balance(app: DialogHost, chosen: Selection) -> None:

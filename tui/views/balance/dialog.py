@@ -8,18 +8,18 @@ from typing import TYPE_CHECKING, Final
 
 from textual.message import Message
 
-from ktui._adapters.changes.operations.balance import BalanceDisks
-from ktui._adapters.changes.operations.resume_balance import ResumeBalance
-from ktui._adapters.changes.plan import ChangeOutcome, ChangePlan, ChangeProgress, ChangeStage
-from ktui._adapters.changes.reassignments.batched.journal_file import JournalLockedError
-from ktui._adapters.common.errors import GuardError
-from ktui._tui.dialogs.change_dialog import ChangeDialog
-from ktui._tui.text.moves import move_lines
-from ktui._tui.views.balance.running import RUNNING, RunningBalance
-from ktui._widgets.text.cells import Line, TextRun, Tone, line
+from ktui.adapters.changes.operations.balance import BalanceDisks
+from ktui.adapters.changes.operations.resume_balance import ResumeBalance
+from ktui.adapters.changes.plan import ChangeOutcome, ChangePlan, ChangeProgress, ChangeStage
+from ktui.adapters.changes.reassignments.batched.journal_file import JournalLockedError
+from ktui.adapters.common.errors import GuardError
+from ktui.tui.dialogs.change_dialog import ChangeDialog
+from ktui.tui.text.moves import move_lines
+from ktui.tui.views.balance.running import RUNNING, RunningBalance
+from ktui.widgets.text.cells import Line, TextRun, Tone, line
 
 if TYPE_CHECKING:
-    from ktui._adapters.live.connect import LiveCluster
+    from ktui.adapters.live.connect import LiveCluster
 
 _MAX_LISTED_MOVES: Final = 200
 _KEEP_RUNNING: Final = line(

@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from typing import Final
 from weakref import WeakKeyDictionary
 
-from ktui._tui.console.feed import FeedPort
+from ktui.tui.console.feed import FeedPort
 
 
 @dataclass

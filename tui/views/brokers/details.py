@@ -5,35 +5,35 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Final
 
-from ktui._adapters.cluster.broker_shares import BrokerShare
-from ktui._adapters.cluster.cordons import is_broker_cordoned
-from ktui._adapters.cluster.misreported_brokers import may_lead_unseen
-from ktui._adapters.cluster.model import Broker, BrokerState
-from ktui._adapters.cluster.problems.node_states import NodeCondition, broker_health
-from ktui._adapters.cluster.problems.witnesses import witnesses_of
-from ktui._adapters.common.formats import counted
-from ktui._adapters.common.steps import Steps
-from ktui._tui.cells.loss_lines import loss_lines
-from ktui._tui.cells.partition_cells import BrokerStates
-from ktui._tui.cells.partition_lines import partition_lines
-from ktui._tui.console.state import ConsoleState
-from ktui._tui.lists.impact import ImpactScanner
-from ktui._tui.lists.ordering import NameAndBytes, largest_topics
-from ktui._tui.lists.partition_filters import (
+from ktui.adapters.cluster.broker_shares import BrokerShare
+from ktui.adapters.cluster.cordons import is_broker_cordoned
+from ktui.adapters.cluster.misreported_brokers import may_lead_unseen
+from ktui.adapters.cluster.model import Broker, BrokerState
+from ktui.adapters.cluster.problems.node_states import NodeCondition, broker_health
+from ktui.adapters.cluster.problems.witnesses import witnesses_of
+from ktui.adapters.common.formats import counted
+from ktui.adapters.common.steps import Steps
+from ktui.tui.cells.loss_lines import loss_lines
+from ktui.tui.cells.partition_cells import BrokerStates
+from ktui.tui.cells.partition_lines import partition_lines
+from ktui.tui.console.state import ConsoleState
+from ktui.tui.lists.impact import ImpactScanner
+from ktui.tui.lists.ordering import NameAndBytes, largest_topics
+from ktui.tui.lists.partition_filters import (
     BrokerPartitionFilter,
     broker_partition_selector,
     unhealthy_on_broker_selector,
 )
-from ktui._tui.text.events import describe_consequences
-from ktui._tui.text.formats import size
-from ktui._tui.text.names import short_name
-from ktui._tui.text.node_states import broker_label, node_symbol
-from ktui._tui.text.sanitise import safe
-from ktui._tui.views.brokers.rows import address_and_rack, describe_broker_outage
-from ktui._tui.views.detailed_table import heading
-from ktui._widgets.charts.share_bar import share_bar
-from ktui._widgets.text.cells import Line, TextRun, Tone
-from ktui._widgets.text.fitting import cut_start, fit, text_width
+from ktui.tui.text.events import describe_consequences
+from ktui.tui.text.formats import size
+from ktui.tui.text.names import short_name
+from ktui.tui.text.node_states import broker_label, node_symbol
+from ktui.tui.text.sanitise import safe
+from ktui.tui.views.brokers.rows import address_and_rack, describe_broker_outage
+from ktui.tui.views.detailed_table import heading
+from ktui.widgets.charts.share_bar import share_bar
+from ktui.widgets.text.cells import Line, TextRun, Tone
+from ktui.widgets.text.fitting import cut_start, fit, text_width
 
 MAX_UNHEALTHY_PARTITIONS: Final = 1_000
 """The maximum number of unhealthy partitions that are collected before the worst are picked."""

@@ -7,10 +7,10 @@ from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from typing import Final
 
-from ktui._adapters.cluster.broker_shares import BrokerShare
-from ktui._adapters.cluster.cordons import is_broker_cordoned
-from ktui._adapters.cluster.misreported_brokers import hung_brokers, may_lead_unseen
-from ktui._adapters.cluster.model import (
+from ktui.adapters.cluster.broker_shares import BrokerShare
+from ktui.adapters.cluster.cordons import is_broker_cordoned
+from ktui.adapters.cluster.misreported_brokers import hung_brokers, may_lead_unseen
+from ktui.adapters.cluster.model import (
     Broker,
     BrokerState,
     ClusterSnapshot,
@@ -18,29 +18,29 @@ from ktui._adapters.cluster.model import (
     ReadFailure,
     broker_location,
 )
-from ktui._adapters.cluster.problems.node_states import (
+from ktui.adapters.cluster.problems.node_states import (
     NodeCondition,
     NodeHealth,
     broker_health,
     voter_health,
 )
-from ktui._adapters.cluster.stale_sizes import LOG_DIRS, brokers_with_stale_sizes, total_replica_bytes
-from ktui._adapters.problems.model import Problem
-from ktui._frozen import frozen
-from ktui._tui.cells import rates
-from ktui._tui.cells.byte_rates import bytes_cell
-from ktui._tui.cells.rates import RateRenderer, SparkWidths
-from ktui._tui.cells.values import size_cell, time_cell
-from ktui._tui.text.formats import DENIED, UNKNOWN, number, percent, rate, signed_percent
-from ktui._tui.text.labels import BROKER_STATE_LABELS, CONTROLLER_SYMBOL, CORDONED_LABEL
-from ktui._tui.text.node_states import broker_label, node_label, node_symbol
-from ktui._tui.text.read_failures import missing_value_text
-from ktui._tui.text.sanitise import safe
-from ktui._tui.text.stale_figures import marked_if_stale
-from ktui._tui.text.times import TimeFormatter
-from ktui._widgets.charts.share_bar import share_bar
-from ktui._widgets.tables.rows import Row, cells_in_order
-from ktui._widgets.text.cells import Align, Cell, ColumnSpec, Line, TextRun, Tone, line
+from ktui.adapters.cluster.stale_sizes import LOG_DIRS, brokers_with_stale_sizes, total_replica_bytes
+from ktui.adapters.problems.model import Problem
+from ktui.frozen import frozen
+from ktui.tui.cells import rates
+from ktui.tui.cells.byte_rates import bytes_cell
+from ktui.tui.cells.rates import RateRenderer, SparkWidths
+from ktui.tui.cells.values import size_cell, time_cell
+from ktui.tui.text.formats import DENIED, UNKNOWN, number, percent, rate, signed_percent
+from ktui.tui.text.labels import BROKER_STATE_LABELS, CONTROLLER_SYMBOL, CORDONED_LABEL
+from ktui.tui.text.node_states import broker_label, node_label, node_symbol
+from ktui.tui.text.read_failures import missing_value_text
+from ktui.tui.text.sanitise import safe
+from ktui.tui.text.stale_figures import marked_if_stale
+from ktui.tui.text.times import TimeFormatter
+from ktui.widgets.charts.share_bar import share_bar
+from ktui.widgets.tables.rows import Row, cells_in_order
+from ktui.widgets.text.cells import Align, Cell, ColumnSpec, Line, TextRun, Tone, line
 
 _PERCENT_WIDTH: Final = 5
 

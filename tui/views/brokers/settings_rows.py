@@ -5,13 +5,13 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable
 from typing import Final
 
-from ktui._adapters.client.requests.config_values import ConfigSource, ConfigValue, effective_variant
-from ktui._adapters.cluster.model import ClusterSnapshot, LogDirUsage
-from ktui._tui.text.formats import UNKNOWN, percent, size_with_unit
-from ktui._tui.text.sanitise import safe
-from ktui._tui.text.setting_rows import SOURCE_LABELS, value_cell
-from ktui._widgets.tables.rows import Row
-from ktui._widgets.text.cells import ColumnSpec, Line, TextRun, Tone, line
+from ktui.adapters.client.requests.config_values import ConfigSource, ConfigValue, effective_variant
+from ktui.adapters.cluster.model import ClusterSnapshot, LogDirUsage
+from ktui.tui.text.formats import UNKNOWN, percent, size_with_unit
+from ktui.tui.text.sanitise import safe
+from ktui.tui.text.setting_rows import SOURCE_LABELS, value_cell
+from ktui.widgets.tables.rows import Row
+from ktui.widgets.text.cells import ColumnSpec, Line, TextRun, Tone, line
 
 COLUMNS: Final = (
     ColumnSpec("name", "NAME", 40, min_width=24),

@@ -9,39 +9,39 @@ from typing import ClassVar, Final
 from textual import events, on
 from textual.widget import Widget
 
-from ktui._adapters.cluster.cordons import is_broker_cordoned
-from ktui._adapters.cluster.displaced_leaders import count_displaced_leaders
-from ktui._adapters.cluster.model import BrokerState
-from ktui._adapters.cluster.problems.node_states import broker_health
-from ktui._adapters.cluster.topics import TopicMap
-from ktui._adapters.common.formats import and_more
-from ktui._adapters.common.steps import Steps
-from ktui._adapters.problems.model import ProblemKind
-from ktui._tui.actions.page_stack import Location, ScreenName
-from ktui._tui.actions.selection import Selection
-from ktui._tui.cells.rate_sparklines import with_span
-from ktui._tui.cells.rates import RATE, RateRenderer
-from ktui._tui.cells.response_times import response_cell, response_column
-from ktui._tui.console.state import ConsoleState
-from ktui._tui.lists.cached_order import RESORT_S
-from ktui._tui.lists.name_filter import NameFilter
-from ktui._tui.problems.election_advice import due_election, election_advice
-from ktui._tui.resources.brokers import SelectedBroker
-from ktui._tui.subject import Kind, Ref, Subject, subject_of
-from ktui._tui.text.controllers import controller_since
-from ktui._tui.text.labels import CORDONED_LABEL
-from ktui._tui.text.latency import slow_brokers_text
-from ktui._tui.views.balance.banner import BalanceBanner
-from ktui._tui.views.brokers import rows as brokers
-from ktui._tui.views.brokers.details import BrokerDetails
-from ktui._tui.views.brokers.placement.panel import PlacementMap
-from ktui._tui.views.detailed_table import SPACER_HEIGHT, DetailedTableView
-from ktui._tui.views.help_page import HelpPage
-from ktui._tui.views.messages import Navigate
-from ktui._widgets.lines.lines_panel import LinesPanel
-from ktui._widgets.tables.big_table import HEADER_HEIGHT, BigTable
-from ktui._widgets.tables.rows import Row, RowModel, TupleModel
-from ktui._widgets.text.cells import ColumnSpec, Line, TextRun, Tone
+from ktui.adapters.cluster.cordons import is_broker_cordoned
+from ktui.adapters.cluster.displaced_leaders import count_displaced_leaders
+from ktui.adapters.cluster.model import BrokerState
+from ktui.adapters.cluster.problems.node_states import broker_health
+from ktui.adapters.cluster.topics import TopicMap
+from ktui.adapters.common.formats import and_more
+from ktui.adapters.common.steps import Steps
+from ktui.adapters.problems.model import ProblemKind
+from ktui.tui.actions.page_stack import Location, ScreenName
+from ktui.tui.actions.selection import Selection
+from ktui.tui.cells.rate_sparklines import with_span
+from ktui.tui.cells.rates import RATE, RateRenderer
+from ktui.tui.cells.response_times import response_cell, response_column
+from ktui.tui.console.state import ConsoleState
+from ktui.tui.lists.cached_order import RESORT_S
+from ktui.tui.lists.name_filter import NameFilter
+from ktui.tui.problems.election_advice import due_election, election_advice
+from ktui.tui.resources.brokers import SelectedBroker
+from ktui.tui.subject import Kind, Ref, Subject, subject_of
+from ktui.tui.text.controllers import controller_since
+from ktui.tui.text.labels import CORDONED_LABEL
+from ktui.tui.text.latency import slow_brokers_text
+from ktui.tui.views.balance.banner import BalanceBanner
+from ktui.tui.views.brokers import rows as brokers
+from ktui.tui.views.brokers.details import BrokerDetails
+from ktui.tui.views.brokers.placement.panel import PlacementMap
+from ktui.tui.views.detailed_table import SPACER_HEIGHT, DetailedTableView
+from ktui.tui.views.help_page import HelpPage
+from ktui.tui.views.messages import Navigate
+from ktui.widgets.lines.lines_panel import LinesPanel
+from ktui.widgets.tables.big_table import HEADER_HEIGHT, BigTable
+from ktui.widgets.tables.rows import Row, RowModel, TupleModel
+from ktui.widgets.text.cells import ColumnSpec, Line, TextRun, Tone
 
 _RESPONSE_AT: Final = [column.key for column in brokers.COLUMNS].index("leaders")
 _MIN_HEIGHT_FOR_MAP: Final = 14

@@ -6,13 +6,13 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import Final
 
-from ktui._adapters.client.types import TopicPartition
-from ktui._adapters.common.decoded_text import RecordPart
-from ktui._adapters.common.formats import and_more, counted, first_few
-from ktui._adapters.common.masking import Masks
-from ktui._adapters.common.schema_ids import has_schema_prefix
-from ktui._adapters.groups.causes.facts import GroupFacts, OpenTransaction
-from ktui._adapters.groups.causes.finding import (
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.common.decoded_text import RecordPart
+from ktui.adapters.common.formats import and_more, counted, first_few
+from ktui.adapters.common.masking import Masks
+from ktui.adapters.common.schema_ids import has_schema_prefix
+from ktui.adapters.groups.causes.facts import GroupFacts, OpenTransaction
+from ktui.adapters.groups.causes.finding import (
     BeyondEndEvidence,
     BrokerEvidence,
     Finding,
@@ -26,22 +26,22 @@ from ktui._adapters.groups.causes.finding import (
     StuckRecordEvidence,
     ThroughputEvidence,
 )
-from ktui._adapters.groups.causes.inconclusive import MAX_INSPECTION_S, is_inconclusive
-from ktui._adapters.groups.causes.rules import possible_losses
-from ktui._adapters.groups.causes.stalls import (
+from ktui.adapters.groups.causes.inconclusive import MAX_INSPECTION_S, is_inconclusive
+from ktui.adapters.groups.causes.rules import possible_losses
+from ktui.adapters.groups.causes.stalls import (
     has_paused,
     is_off_by_one,
     is_stalled,
     rests_off_by_one,
     uses_manual_assignment,
 )
-from ktui._adapters.records.decoding.binary_keys import is_mostly_printable, read_binary
-from ktui._adapters.records.decoding.formats import is_text, read_scalar
-from ktui._adapters.transactions.verdict import TransactionStatus
-from ktui._tui.text.formats import age, number, rate
-from ktui._tui.text.sanitise import safe
-from ktui._tui.text.subscriptions import subscription_terms
-from ktui._tui.text.transactions import abort_command, fence_command
+from ktui.adapters.records.decoding.binary_keys import is_mostly_printable, read_binary
+from ktui.adapters.records.decoding.formats import is_text, read_scalar
+from ktui.adapters.transactions.verdict import TransactionStatus
+from ktui.tui.text.formats import age, number, rate
+from ktui.tui.text.sanitise import safe
+from ktui.tui.text.subscriptions import subscription_terms
+from ktui.tui.text.transactions import abort_command, fence_command
 
 _MAX_KEY_LENGTH: Final = 60
 _NO_TIMEOUT_S: Final = (2**31 - 1) / 1000

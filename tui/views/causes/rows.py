@@ -5,15 +5,15 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import Final
 
-from ktui._adapters.groups.causes.finding import Finding, LagCause
-from ktui._tui.actions.page_stack import Location, ScreenName
-from ktui._tui.cells.values import time_cell
-from ktui._tui.text.console_commands import wrap_around_commands
-from ktui._tui.text.times import TimeFormatter
-from ktui._tui.views.causes.explanations import TITLES, explain_finding, format_finding_position
-from ktui._tui.views.detailed_table import heading
-from ktui._widgets.tables.rows import Row
-from ktui._widgets.text.cells import Align, ColumnSpec, Line, TextRun, Tone
+from ktui.adapters.groups.causes.finding import Finding, LagCause
+from ktui.tui.actions.page_stack import Location, ScreenName
+from ktui.tui.cells.values import time_cell
+from ktui.tui.text.console_commands import wrap_around_commands
+from ktui.tui.text.times import TimeFormatter
+from ktui.tui.views.causes.explanations import TITLES, explain_finding, format_finding_position
+from ktui.tui.views.detailed_table import heading
+from ktui.widgets.tables.rows import Row
+from ktui.widgets.text.cells import Align, ColumnSpec, Line, TextRun, Tone
 
 COLUMNS: Final = (
     ColumnSpec("cause", "CAUSE", 30, min_width=26, holds_status=True),

@@ -10,48 +10,48 @@ from typing import TYPE_CHECKING, ClassVar, Final, NamedTuple
 
 from textual import on
 
-from ktui._adapters.acls.model import quote_if_padded
-from ktui._adapters.cluster.model import ReadFailure
-from ktui._adapters.common.decoded_text import RecordPart
-from ktui._adapters.common.errors import AdapterError
-from ktui._adapters.common.masking import Masks
-from ktui._adapters.common.steps import Steps
-from ktui._adapters.groups.causes.facts import GroupFacts
-from ktui._adapters.groups.causes.finding import Finding, LagCause, ThroughputEvidence
-from ktui._adapters.groups.causes.inconclusive import is_inconclusive, with_known_stalls
-from ktui._adapters.groups.causes.inspection import GroupInspection
-from ktui._adapters.groups.causes.rules import diagnose_lag
-from ktui._adapters.groups.model import GroupDetail
-from ktui._adapters.mirror.inspection import StandbyAwareInspection
-from ktui._adapters.parsing.timestamps import format_timestamp_ms
-from ktui._tui.actions.page_stack import Location, ScreenName
-from ktui._tui.actions.selection import Selection
-from ktui._tui.console.state import ConsoleState
-from ktui._tui.problems.descriptions import problem_title
-from ktui._tui.resources.groups import SelectedGroup
-from ktui._tui.subject import Kind, Subject, partition_subject
-from ktui._tui.text.formats import age
-from ktui._tui.text.sanitise import safe
-from ktui._tui.views.causes import rows
-from ktui._tui.views.causes.explanations import (
+from ktui.adapters.acls.model import quote_if_padded
+from ktui.adapters.cluster.model import ReadFailure
+from ktui.adapters.common.decoded_text import RecordPart
+from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.common.masking import Masks
+from ktui.adapters.common.steps import Steps
+from ktui.adapters.groups.causes.facts import GroupFacts
+from ktui.adapters.groups.causes.finding import Finding, LagCause, ThroughputEvidence
+from ktui.adapters.groups.causes.inconclusive import is_inconclusive, with_known_stalls
+from ktui.adapters.groups.causes.inspection import GroupInspection
+from ktui.adapters.groups.causes.rules import diagnose_lag
+from ktui.adapters.groups.model import GroupDetail
+from ktui.adapters.mirror.inspection import StandbyAwareInspection
+from ktui.adapters.parsing.timestamps import format_timestamp_ms
+from ktui.tui.actions.page_stack import Location, ScreenName
+from ktui.tui.actions.selection import Selection
+from ktui.tui.console.state import ConsoleState
+from ktui.tui.problems.descriptions import problem_title
+from ktui.tui.resources.groups import SelectedGroup
+from ktui.tui.subject import Kind, Subject, partition_subject
+from ktui.tui.text.formats import age
+from ktui.tui.text.sanitise import safe
+from ktui.tui.views.causes import rows
+from ktui.tui.views.causes.explanations import (
     caveats_of,
     lag_start_time,
     no_cause_message,
     pending_diagnosis_message,
     without_masked_keys,
 )
-from ktui._tui.views.detailed_table import DetailedTableView
-from ktui._tui.views.help_page import HelpPage
-from ktui._tui.views.messages import Navigate
-from ktui._tui.views.page_tab import PageTabView
-from ktui._tui.views.periodic_reader import PeriodicReader
-from ktui._widgets.tables.big_table import BigTable
-from ktui._widgets.tables.rows import RowModel, TupleModel
-from ktui._widgets.text.cells import Line, TextRun, Tone
-from ktui._widgets.text.fitting import wrap_line
+from ktui.tui.views.detailed_table import DetailedTableView
+from ktui.tui.views.help_page import HelpPage
+from ktui.tui.views.messages import Navigate
+from ktui.tui.views.page_tab import PageTabView
+from ktui.tui.views.periodic_reader import PeriodicReader
+from ktui.widgets.tables.big_table import BigTable
+from ktui.widgets.tables.rows import RowModel, TupleModel
+from ktui.widgets.text.cells import Line, TextRun, Tone
+from ktui.widgets.text.fitting import wrap_line
 
 if TYPE_CHECKING:
-    from ktui._adapters.live.connect import LiveCluster
+    from ktui.adapters.live.connect import LiveCluster
 
 PERIOD_S: Final = 2.0
 RESPONSE_TIMEOUT_S: Final = 5.0
@@ -177,7 +177,7 @@ class CausesView(PageTabView, DetailedTableView):
 
     def _diagnose_recording(self) -> None:
         """Diagnose the group from what the demo has recorded, which takes no time for its few partitions."""
-        from ktui._tui.console.demo_records import DemoRecords
+        from ktui.tui.console.demo_records import DemoRecords
 
         state, samples = self.state, self.state.records
         assert isinstance(samples, DemoRecords)

@@ -4,16 +4,16 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from ktui._adapters.rates.past.model import PastTraffic
-from ktui._lower_bound import LowerBound
-from ktui._past_rate import PastEstimate, PastRate, of_same_kind
-from ktui._tui.text.formats import age
-from ktui._tui.text.past_traffic import traffic_notes
-from ktui._tui.text.sanitise import safe
-from ktui._tui.text.times import TimeFormatter
-from ktui._widgets.charts.chart_data import ChartData, ChartSeries
-from ktui._widgets.charts.sparklines import Glyphs
-from ktui._widgets.text.cells import Line, TextRun, Tone
+from ktui.adapters.rates.past.model import PastTraffic
+from ktui.lower_bound import LowerBound
+from ktui.past_rate import PastEstimate, PastRate, of_same_kind
+from ktui.tui.text.formats import age
+from ktui.tui.text.past_traffic import traffic_notes
+from ktui.tui.text.sanitise import safe
+from ktui.tui.text.times import TimeFormatter
+from ktui.widgets.charts.chart_data import ChartData, ChartSeries
+from ktui.widgets.charts.sparklines import Glyphs
+from ktui.widgets.text.cells import Line, TextRun, Tone
 
 
 def step_mean(series: ChartSeries, start: float, step_s: float) -> float | None:

@@ -9,15 +9,15 @@ from typing import TYPE_CHECKING
 
 from textual.widget import Widget
 
-from ktui._adapters.cluster.topics import Topic
-from ktui._adapters.common.errors import AdapterError
-from ktui._adapters.rates.keys import RateKey
-from ktui._adapters.rates.past.model import PastTraffic, step_boundaries
-from ktui._tui.console.state import ConsoleState
-from ktui._tui.text.chart_data import ChartQuery, ChartSpan, named_series_keys, subject_topics
+from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.rates.keys import RateKey
+from ktui.adapters.rates.past.model import PastTraffic, step_boundaries
+from ktui.tui.console.state import ConsoleState
+from ktui.tui.text.chart_data import ChartQuery, ChartSpan, named_series_keys, subject_topics
 
 if TYPE_CHECKING:
-    from ktui._adapters.rates.past.history import TrafficQuery
+    from ktui.adapters.rates.past.history import TrafficQuery
 
 
 class ChartPast:
@@ -79,7 +79,7 @@ class ChartPast:
 
 def _query(topics: Sequence[Topic], keys: Sequence[RateKey], span: ChartSpan, now_ms: int) -> TrafficQuery:
     """Return the query for those of a chart's topics and partitions that exist."""
-    from ktui._adapters.rates.past.history import TrafficQuery
+    from ktui.adapters.rates.past.history import TrafficQuery
 
     sizes = {topic.name: topic.partition_count for topic in topics}
     series: dict[RateKey, list[tuple[str, int]]] = {}

@@ -10,25 +10,25 @@ from typing import ClassVar, Final
 from textual.binding import Binding, BindingType
 from textual.widget import Widget
 
-from ktui._adapters.parsing.timestamps import iso_utc
-from ktui._adapters.rates.keys import RateKey
-from ktui._adapters.rates.snapshot import EMPTY_RATES
-from ktui._tui.actions.command import CommandError
-from ktui._tui.actions.page_stack import Location, ScreenName
-from ktui._tui.console.state import ConsoleState
-from ktui._tui.exports.new_files import write_new_files
-from ktui._tui.subject import NO_SUBJECT, Kind, Subject
-from ktui._tui.text import chart_data as chart
-from ktui._tui.text.chart_data import SPANS, TOPIC_SPANS, ChartQuery, ChartSpan, ThroughputMeasure
-from ktui._tui.text.sanitise import safe
-from ktui._tui.views.chart.footer import cursor_line, legend_line, past_lines, step_mean
-from ktui._tui.views.chart.past import ChartPast
-from ktui._tui.views.help_page import HelpPage
-from ktui._tui.views.messages import Navigate, Say
-from ktui._tui.views.view import View
-from ktui._widgets.charts.chart_data import ChartData
-from ktui._widgets.lines.lines_panel import LinesPanel
-from ktui._widgets.text.cells import Line, TextRun, Tone
+from ktui.adapters.parsing.timestamps import iso_utc
+from ktui.adapters.rates.keys import RateKey
+from ktui.adapters.rates.snapshot import EMPTY_RATES
+from ktui.tui.actions.command import CommandError
+from ktui.tui.actions.page_stack import Location, ScreenName
+from ktui.tui.console.state import ConsoleState
+from ktui.tui.exports.new_files import write_new_files
+from ktui.tui.subject import NO_SUBJECT, Kind, Subject
+from ktui.tui.text import chart_data as chart
+from ktui.tui.text.chart_data import SPANS, TOPIC_SPANS, ChartQuery, ChartSpan, ThroughputMeasure
+from ktui.tui.text.sanitise import safe
+from ktui.tui.views.chart.footer import cursor_line, legend_line, past_lines, step_mean
+from ktui.tui.views.chart.past import ChartPast
+from ktui.tui.views.help_page import HelpPage
+from ktui.tui.views.messages import Navigate, Say
+from ktui.tui.views.view import View
+from ktui.widgets.charts.chart_data import ChartData
+from ktui.widgets.lines.lines_panel import LinesPanel
+from ktui.widgets.text.cells import Line, TextRun, Tone
 
 _SPAN_STEPS: Final = {"shorter": -1, "longer": 1}
 _BEFORE_CHANGE_S: Final = 30
@@ -72,7 +72,7 @@ class ChartView(View):
     def __init__(self, state: ConsoleState) -> None:
         super().__init__(state)
         # Imported on first use, so that the console starts faster.
-        from ktui._widgets.charts.chart import Chart
+        from ktui.widgets.charts.chart import Chart
 
         self._chart = Chart(glyphs=state.glyphs)
         self._chart.can_focus = True

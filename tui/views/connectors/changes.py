@@ -10,29 +10,29 @@ from collections.abc import Awaitable, Callable
 from functools import partial
 from typing import TYPE_CHECKING, Any, Final
 
-from ktui._adapters.changes.batch import ChangeBatch, batch_or_single
-from ktui._adapters.changes.change import NO_CONFIRMATION
-from ktui._adapters.changes.connectors.connector_operation import ConnectorChange
-from ktui._adapters.changes.operations.create_connector import CreateConnector
-from ktui._adapters.changes.operations.delete_connector import DeleteConnector
-from ktui._adapters.changes.operations.edit_connector import EditConnector
-from ktui._adapters.changes.operations.pause_connector import PauseConnector
-from ktui._adapters.changes.operations.restart_connector import RestartConnector
-from ktui._adapters.changes.operations.resume_connector import ResumeConnector
-from ktui._adapters.changes.operations.stop_connector import StopConnector
-from ktui._adapters.changes.plan import ChangeOutcome
-from ktui._adapters.changes.registry import operation_for
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.connectors.clusters import worker_at
-from ktui._adapters.connectors.configuration import ConnectorConfig
-from ktui._adapters.connectors.worker import ConnectWorker
-from ktui._tui.actions.selection import Selection
-from ktui._tui.console.feed_calls import run_on_feed
-from ktui._tui.dialogs.form_flow import run_form_flow
-from ktui._tui.dialogs.host import DialogHost, show_change
-from ktui._tui.resources.connectors import SelectedConnector
-from ktui._tui.text.sanitise import safe
-from ktui._tui.views.connectors.forms import (
+from ktui.adapters.changes.batch import ChangeBatch, batch_or_single
+from ktui.adapters.changes.change import NO_CONFIRMATION
+from ktui.adapters.changes.connectors.connector_operation import ConnectorChange
+from ktui.adapters.changes.operations.create_connector import CreateConnector
+from ktui.adapters.changes.operations.delete_connector import DeleteConnector
+from ktui.adapters.changes.operations.edit_connector import EditConnector
+from ktui.adapters.changes.operations.pause_connector import PauseConnector
+from ktui.adapters.changes.operations.restart_connector import RestartConnector
+from ktui.adapters.changes.operations.resume_connector import ResumeConnector
+from ktui.adapters.changes.operations.stop_connector import StopConnector
+from ktui.adapters.changes.plan import ChangeOutcome
+from ktui.adapters.changes.registry import operation_for
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.connectors.clusters import worker_at
+from ktui.adapters.connectors.configuration import ConnectorConfig
+from ktui.adapters.connectors.worker import ConnectWorker
+from ktui.tui.actions.selection import Selection
+from ktui.tui.console.feed_calls import run_on_feed
+from ktui.tui.dialogs.form_flow import run_form_flow
+from ktui.tui.dialogs.host import DialogHost, show_change
+from ktui.tui.resources.connectors import SelectedConnector
+from ktui.tui.text.sanitise import safe
+from ktui.tui.views.connectors.forms import (
     CLASS_FIELD,
     NAME_FIELD,
     ConfigValidator,
@@ -42,10 +42,10 @@ from ktui._tui.views.connectors.forms import (
     classes_by_short_name,
     cleared_configs,
 )
-from ktui._widgets.forms.form import FormScreen, Values
+from ktui.widgets.forms.form import FormScreen, Values
 
 if TYPE_CHECKING:
-    from ktui._adapters.live.connect import LiveCluster
+    from ktui.adapters.live.connect import LiveCluster
 
 ConnectorCommand = Callable[[DialogHost, Selection], Awaitable[Any]]
 ConnectorChangeFactory = Callable[[ConnectWorker, str], ConnectorChange]

@@ -9,41 +9,41 @@ from typing import TYPE_CHECKING, Any, ClassVar, Final
 
 from textual import on
 
-from ktui._adapters.cluster.model import ReadFailure
-from ktui._adapters.common.errors import AdapterError
-from ktui._adapters.connectors.model import Connector
-from ktui._adapters.groups.model import GroupDetail
-from ktui._adapters.groups.snapshot import NO_INTEREST, GroupInterest
-from ktui._tui.actions.page_stack import Location, ScreenName
-from ktui._tui.actions.selection import Selection
-from ktui._tui.cells.offline_lag import (
+from ktui.adapters.cluster.model import ReadFailure
+from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.connectors.model import Connector
+from ktui.adapters.groups.model import GroupDetail
+from ktui.adapters.groups.snapshot import NO_INTEREST, GroupInterest
+from ktui.tui.actions.page_stack import Location, ScreenName
+from ktui.tui.actions.selection import Selection
+from ktui.tui.cells.offline_lag import (
     offline_in,
 )
-from ktui._tui.console.feed_calls import run_on_feed
-from ktui._tui.console.state import ConsoleState
-from ktui._tui.resources.connectors import SelectedConnector
-from ktui._tui.subject import Kind, Subject, partition_subject
-from ktui._tui.text.sanitise import safe
-from ktui._tui.views.connectors import page_rows
-from ktui._tui.views.connectors.lines import connector_failures
-from ktui._tui.views.connectors.subject import connector_subject
-from ktui._tui.views.connectors.view import (
+from ktui.tui.console.feed_calls import run_on_feed
+from ktui.tui.console.state import ConsoleState
+from ktui.tui.resources.connectors import SelectedConnector
+from ktui.tui.subject import Kind, Subject, partition_subject
+from ktui.tui.text.sanitise import safe
+from ktui.tui.views.connectors import page_rows
+from ktui.tui.views.connectors.lines import connector_failures
+from ktui.tui.views.connectors.subject import connector_subject
+from ktui.tui.views.connectors.view import (
     CONNECTOR_COMMANDS,
     connector_priority_keys,
     connectors_unavailable_message,
 )
-from ktui._tui.views.groups import group_rows
-from ktui._tui.views.help_page import HelpPage
-from ktui._tui.views.messages import Navigate, Say
-from ktui._tui.views.periodic_reader import PeriodicReader
-from ktui._tui.views.tabbed_view import TabbedView
-from ktui._widgets.tables.big_table import BigTable
-from ktui._widgets.tables.rows import Row, TupleModel
-from ktui._widgets.text.cells import ColumnSpec, Line, TextRun, Tone
+from ktui.tui.views.groups import group_rows
+from ktui.tui.views.help_page import HelpPage
+from ktui.tui.views.messages import Navigate, Say
+from ktui.tui.views.periodic_reader import PeriodicReader
+from ktui.tui.views.tabbed_view import TabbedView
+from ktui.widgets.tables.big_table import BigTable
+from ktui.widgets.tables.rows import Row, TupleModel
+from ktui.widgets.text.cells import ColumnSpec, Line, TextRun, Tone
 
 if TYPE_CHECKING:
-    from ktui._adapters.connectors.failed_record import FailedRecordLocation
-    from ktui._adapters.live.connect import LiveCluster
+    from ktui.adapters.connectors.failed_record import FailedRecordLocation
+    from ktui.adapters.live.connect import LiveCluster
 
 PERIOD_S: Final = 5.0
 
@@ -131,7 +131,7 @@ class ConnectorView(TabbedView):
 
     async def _fetch_tab(self, tab: ConnectorTab, key: str, cluster: LiveCluster) -> Any:
         """Fetch the connector's active topics, offsets or config from the Connect worker, depending on the tab."""
-        from ktui._adapters.connectors.clusters import worker_at
+        from ktui.adapters.connectors.clusters import worker_at
 
         connector = self.state.connectors.by_name[key]
         worker = worker_at(cluster.target, connector.connect)
@@ -358,6 +358,6 @@ async def _find_failing_record(
     cluster: LiveCluster, connector: Connector, trace: str
 ) -> FailedRecordLocation | None:
     """Locate the record on which a task failed, or return None if it cannot be identified."""
-    from ktui._adapters.connectors.failed_record import find_failed_record
+    from ktui.adapters.connectors.failed_record import find_failed_record
 
     return await find_failed_record(cluster.pool, cluster.pictures.snapshot(), connector, trace)

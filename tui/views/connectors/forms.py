@@ -5,21 +5,21 @@ from __future__ import annotations
 from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
 from typing import Final
 
-from ktui._adapters.changes.topic_spec import parse_configs
-from ktui._adapters.common.errors import AdapterError, ConfigError
-from ktui._adapters.common.secret import Secret
-from ktui._adapters.connectors.config_file import parse_config_json
-from ktui._adapters.connectors.configuration import (
+from ktui.adapters.changes.topic_spec import parse_configs
+from ktui.adapters.common.errors import AdapterError, ConfigError
+from ktui.adapters.common.secret import Secret
+from ktui.adapters.connectors.config_file import parse_config_json
+from ktui.adapters.connectors.configuration import (
     ConfigSecrets,
     ConnectorConfig,
     InvalidConnectorConfigError,
     SettingValidation,
 )
-from ktui._tui.dialogs.config_help import truncate_to_sentences
-from ktui._tui.text.sanitise import safe
-from ktui._widgets.forms.form import FormOutcome, FormScreen
-from ktui._widgets.forms.form_fields import FieldKind, FieldSpec
-from ktui._widgets.text.cells import TextRun, Tone, line
+from ktui.tui.dialogs.config_help import truncate_to_sentences
+from ktui.tui.text.sanitise import safe
+from ktui.widgets.forms.form import FormOutcome, FormScreen
+from ktui.widgets.forms.form_fields import FieldKind, FieldSpec
+from ktui.widgets.text.cells import TextRun, Tone, line
 
 ConnectorFormValues = Mapping[str, str]
 ConfigValidator = Callable[[ConnectorFormValues], Awaitable[object]]

@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Sequence
 from typing import Final
 
-from ktui._adapters.common.formats import counted
-from ktui._adapters.connectors.causes import summarize_trace
-from ktui._adapters.connectors.model import FAILED, RUNNING, STOPPED, Connector
-from ktui._tui.text.connector_events import NO_CAUSE, format_tasks
-from ktui._tui.text.sanitise import safe
-from ktui._widgets.text.cells import Line, TextRun, Tone
+from ktui.adapters.common.formats import counted
+from ktui.adapters.connectors.causes import summarize_trace
+from ktui.adapters.connectors.model import FAILED, RUNNING, STOPPED, Connector
+from ktui.tui.text.connector_events import NO_CAUSE, format_tasks
+from ktui.tui.text.sanitise import safe
+from ktui.widgets.text.cells import Line, TextRun, Tone
 
 _TONES: Final = {RUNNING: Tone.GOOD, STOPPED: Tone.MUTED, FAILED: Tone.BAD}
 _LABEL_WIDTH: Final = 9

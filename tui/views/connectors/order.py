@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from ktui._adapters.connectors.model import FIRST_HEALTHY_RANK, Connector, connector_sort_key
-from ktui._adapters.groups.model import GroupDetail
-from ktui._tui.cells.lag_cells import is_late
+from ktui.adapters.connectors.model import FIRST_HEALTHY_RANK, Connector, connector_sort_key
+from ktui.adapters.groups.model import GroupDetail
+from ktui.tui.cells.lag_cells import is_late
 
 
 def connector_severity_key(connector: Connector, lag: GroupDetail | None) -> tuple[int, int, float, int, str]:

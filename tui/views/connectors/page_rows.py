@@ -5,24 +5,24 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from typing import Final
 
-from ktui._adapters.cluster.topics import TopicMap
-from ktui._adapters.common.formats import counted
-from ktui._adapters.common.secret import Secret
-from ktui._adapters.connectors.causes import summarize_trace
-from ktui._adapters.connectors.model import FAILED, SINK, Connector, ConnectorTask
-from ktui._adapters.connectors.offsets import SourceOffset
-from ktui._adapters.groups.snapshot import GroupsSnapshot
-from ktui._tui.cells.lag_cells import NONE
-from ktui._tui.cells.values import text_cell, time_cell
-from ktui._tui.text.connector_events import NO_CAUSE
-from ktui._tui.text.formats import UNKNOWN, number
-from ktui._tui.text.sanitise import safe
-from ktui._tui.text.times import TimeFormatter
-from ktui._tui.views.connectors.lines import connector_failures, state_cell, state_run, tasks_cell
-from ktui._tui.views.connectors.rows import lag_cells
-from ktui._widgets.tables.rows import Row
-from ktui._widgets.text.cells import Align, ColumnSpec, Line, TextRun, Tone
-from ktui._widgets.text.fitting import wrap_line
+from ktui.adapters.cluster.topics import TopicMap
+from ktui.adapters.common.formats import counted
+from ktui.adapters.common.secret import Secret
+from ktui.adapters.connectors.causes import summarize_trace
+from ktui.adapters.connectors.model import FAILED, SINK, Connector, ConnectorTask
+from ktui.adapters.connectors.offsets import SourceOffset
+from ktui.adapters.groups.snapshot import GroupsSnapshot
+from ktui.tui.cells.lag_cells import NONE
+from ktui.tui.cells.values import text_cell, time_cell
+from ktui.tui.text.connector_events import NO_CAUSE
+from ktui.tui.text.formats import UNKNOWN, number
+from ktui.tui.text.sanitise import safe
+from ktui.tui.text.times import TimeFormatter
+from ktui.tui.views.connectors.lines import connector_failures, state_cell, state_run, tasks_cell
+from ktui.tui.views.connectors.rows import lag_cells
+from ktui.widgets.tables.rows import Row
+from ktui.widgets.text.cells import Align, ColumnSpec, Line, TextRun, Tone
+from ktui.widgets.text.fitting import wrap_line
 
 TASK_COLUMNS: Final = (
     ColumnSpec("task", "TASK", 9),

@@ -5,20 +5,20 @@ from __future__ import annotations
 from collections.abc import Callable, Hashable, Iterable, Mapping, Sequence
 from typing import Final
 
-from ktui._adapters.connectors.model import Connector
-from ktui._adapters.groups.consumed import as_consumed
-from ktui._adapters.groups.model import GroupDetail
-from ktui._adapters.groups.snapshot import GroupsSnapshot
-from ktui._tui.cells.lag_cells import NONE, lag_cell, time_lag_cell
-from ktui._tui.cells.values import text_cell, time_cell
-from ktui._tui.text.formats import UNKNOWN
-from ktui._tui.text.sanitise import safe
-from ktui._tui.text.times import TimeFormatter
-from ktui._tui.views.connectors.lines import state_cell, tasks_cell, topics_text
-from ktui._tui.views.connectors.order import connector_severity_key
-from ktui._widgets.tables.names import NamedRows, NameParts
-from ktui._widgets.tables.rows import Row
-from ktui._widgets.text.cells import Align, ColumnSpec, TextRun, Tone
+from ktui.adapters.connectors.model import Connector
+from ktui.adapters.groups.consumed import as_consumed
+from ktui.adapters.groups.model import GroupDetail
+from ktui.adapters.groups.snapshot import GroupsSnapshot
+from ktui.tui.cells.lag_cells import NONE, lag_cell, time_lag_cell
+from ktui.tui.cells.values import text_cell, time_cell
+from ktui.tui.text.formats import UNKNOWN
+from ktui.tui.text.sanitise import safe
+from ktui.tui.text.times import TimeFormatter
+from ktui.tui.views.connectors.lines import state_cell, tasks_cell, topics_text
+from ktui.tui.views.connectors.order import connector_severity_key
+from ktui.widgets.tables.names import NamedRows, NameParts
+from ktui.widgets.tables.rows import Row
+from ktui.widgets.text.cells import Align, ColumnSpec, TextRun, Tone
 
 COLUMNS: Final = (
     ColumnSpec("name", "CONNECTOR", 24, grow=True, min_width=16, holds_names=True),

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from ktui._adapters.cluster.topics import TopicMap
-from ktui._adapters.connectors.model import FAILED, Connector
-from ktui._tui.lists.relations import PROBLEM
-from ktui._tui.subject import NO_SUBJECT, Kind, Subject, subject_of
+from ktui.adapters.cluster.topics import TopicMap
+from ktui.adapters.connectors.model import FAILED, Connector
+from ktui.tui.lists.relations import PROBLEM
+from ktui.tui.subject import NO_SUBJECT, Kind, Subject, subject_of
 
 
 def connector_subject(connector: Connector | None, topics: TopicMap) -> Subject:

@@ -7,28 +7,28 @@ from typing import ClassVar, Final
 
 from textual import on
 
-from ktui._adapters.cluster.model import ReadFailure
-from ktui._adapters.common.steps import Steps
-from ktui._adapters.connectors.model import Connector, ConnectorsSnapshot
-from ktui._adapters.groups.snapshot import NO_INTEREST, GroupInterest
-from ktui._tui.actions.page_stack import Location, ScreenName
-from ktui._tui.actions.selection import Selection
-from ktui._tui.console.state import ConsoleState
-from ktui._tui.resources.connectors import SelectedConnector
-from ktui._tui.subject import Kind, Subject
-from ktui._tui.text.formats import number
-from ktui._tui.text.sanitise import safe
-from ktui._tui.views.connectors import rows
-from ktui._tui.views.connectors.lines import detail_lines
-from ktui._tui.views.connectors.subject import connector_subject
-from ktui._tui.views.detailed_table import DetailedTableView, heading
-from ktui._tui.views.groups.rows import MAX_PREFETCHED_GROUPS
-from ktui._tui.views.help_page import HelpPage
-from ktui._tui.views.messages import Navigate
-from ktui._widgets.tables.big_table import BigTable
-from ktui._widgets.tables.rows import RowModel
-from ktui._widgets.text.cells import ColumnSpec, Line, TextRun, Tone
-from ktui._widgets.text.fitting import wrap_line
+from ktui.adapters.cluster.model import ReadFailure
+from ktui.adapters.common.steps import Steps
+from ktui.adapters.connectors.model import Connector, ConnectorsSnapshot
+from ktui.adapters.groups.snapshot import NO_INTEREST, GroupInterest
+from ktui.tui.actions.page_stack import Location, ScreenName
+from ktui.tui.actions.selection import Selection
+from ktui.tui.console.state import ConsoleState
+from ktui.tui.resources.connectors import SelectedConnector
+from ktui.tui.subject import Kind, Subject
+from ktui.tui.text.formats import number
+from ktui.tui.text.sanitise import safe
+from ktui.tui.views.connectors import rows
+from ktui.tui.views.connectors.lines import detail_lines
+from ktui.tui.views.connectors.subject import connector_subject
+from ktui.tui.views.detailed_table import DetailedTableView, heading
+from ktui.tui.views.groups.rows import MAX_PREFETCHED_GROUPS
+from ktui.tui.views.help_page import HelpPage
+from ktui.tui.views.messages import Navigate
+from ktui.widgets.tables.big_table import BigTable
+from ktui.widgets.tables.rows import RowModel
+from ktui.widgets.text.cells import ColumnSpec, Line, TextRun, Tone
+from ktui.widgets.text.fitting import wrap_line
 
 _SCROLLBAR_WIDTH: Final = 1
 CONNECTOR_COMMANDS: Final = frozenset({

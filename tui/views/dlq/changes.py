@@ -5,18 +5,18 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Final
 
-from ktui._adapters.changes.change import Change
-from ktui._adapters.changes.dlq.selection import SendBack
-from ktui._adapters.changes.registry import OPERATIONS_BY_NAME
-from ktui._adapters.parsing.fields import FieldTimeContext
-from ktui._tui.actions.selection import Selection
-from ktui._tui.console.state import ConsoleState
-from ktui._tui.dialogs.change_dialog import ChangeDialog
-from ktui._tui.dialogs.change_form import ChangeForm, parse_form
-from ktui._tui.dialogs.form_flow import run_form_flow
-from ktui._tui.dialogs.host import DialogHost
-from ktui._tui.resources.dlq import SelectedDeadLetters
-from ktui._tui.text.sanitise import safe
+from ktui.adapters.changes.change import Change
+from ktui.adapters.changes.dlq.selection import SendBack
+from ktui.adapters.changes.registry import OPERATIONS_BY_NAME
+from ktui.adapters.parsing.fields import FieldTimeContext
+from ktui.tui.actions.selection import Selection
+from ktui.tui.console.state import ConsoleState
+from ktui.tui.dialogs.change_dialog import ChangeDialog
+from ktui.tui.dialogs.change_form import ChangeForm, parse_form
+from ktui.tui.dialogs.form_flow import run_form_flow
+from ktui.tui.dialogs.host import DialogHost
+from ktui.tui.resources.dlq import SelectedDeadLetters
+from ktui.tui.text.sanitise import safe
 
 _TITLE: Final = "Send dead letters back"
 _ACTION: Final = "Send"

@@ -7,17 +7,17 @@ from typing import ClassVar
 
 from textual import on
 
-from ktui._adapters.cluster.topics import Topic
-from ktui._adapters.common.formats import counted
-from ktui._adapters.dlq.names import may_be_dead_letter_topic
-from ktui._tui.actions.page_stack import Location
-from ktui._tui.resources.dlq import SCREEN
-from ktui._tui.views.help_page import HelpPage
-from ktui._tui.views.messages import Navigate
-from ktui._tui.views.topics.view import TopicsView
-from ktui._widgets.tables.big_table import BigTable
-from ktui._widgets.tables.rows import RowModel
-from ktui._widgets.text.cells import Line, TextRun, Tone
+from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.common.formats import counted
+from ktui.adapters.dlq.names import may_be_dead_letter_topic
+from ktui.tui.actions.page_stack import Location
+from ktui.tui.resources.dlq import SCREEN
+from ktui.tui.views.help_page import HelpPage
+from ktui.tui.views.messages import Navigate
+from ktui.tui.views.topics.view import TopicsView
+from ktui.widgets.tables.big_table import BigTable
+from ktui.widgets.tables.rows import RowModel
+from ktui.widgets.text.cells import Line, TextRun, Tone
 
 
 class DeadLetterTopics(TopicsView):

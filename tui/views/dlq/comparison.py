@@ -6,32 +6,32 @@ from collections.abc import Iterator, Sequence
 from itertools import zip_longest
 from typing import Final, NamedTuple
 
-from ktui._adapters.common.decoded_text import RecordPart
-from ktui._adapters.common.errors import AdapterError
-from ktui._adapters.common.formats import counted
-from ktui._adapters.common.masking import Masks
-from ktui._adapters.dlq.dead_letter import (
+from ktui.adapters.common.decoded_text import RecordPart
+from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.common.formats import counted
+from ktui.adapters.common.masking import Masks
+from ktui.adapters.dlq.dead_letter import (
     DeadLetter,
     RecordId,
     application_headers,
     parse_dead_letter,
     valid_timestamp,
 )
-from ktui._adapters.dlq.differences import differing_parts
-from ktui._adapters.dlq.originals import OriginalFetcher
-from ktui._adapters.dlq.topic_log import TopicAccess, TopicLog
-from ktui._adapters.records.decoding.decoder import Decoder
-from ktui._adapters.records.decoding.json_text import indent_json, is_json
-from ktui._adapters.records.record import Headers, Record
-from ktui._adapters.records.visitors import is_withheld
-from ktui._frozen import frozen
-from ktui._tui.text.sanitise import safe
-from ktui._tui.text.times import TimeFormatter
-from ktui._tui.views.detailed_table import heading
-from ktui._tui.views.dlq.rows import format_origin
-from ktui._tui.views.tail.json_colours import highlight_json, unescape_unicode
-from ktui._widgets.text.cells import Line, TextRun, Tone
-from ktui._widgets.text.fitting import cut, cut_line, fit_line, wrap_line
+from ktui.adapters.dlq.differences import differing_parts
+from ktui.adapters.dlq.originals import OriginalFetcher
+from ktui.adapters.dlq.topic_log import TopicAccess, TopicLog
+from ktui.adapters.records.decoding.decoder import Decoder
+from ktui.adapters.records.decoding.json_text import indent_json, is_json
+from ktui.adapters.records.record import Headers, Record
+from ktui.adapters.records.visitors import is_withheld
+from ktui.frozen import frozen
+from ktui.tui.text.sanitise import safe
+from ktui.tui.text.times import TimeFormatter
+from ktui.tui.views.detailed_table import heading
+from ktui.tui.views.dlq.rows import format_origin
+from ktui.tui.views.tail.json_colours import highlight_json, unescape_unicode
+from ktui.widgets.text.cells import Line, TextRun, Tone
+from ktui.widgets.text.fitting import cut, cut_line, fit_line, wrap_line
 
 _MAX_TEXT_LENGTH: Final = 4_000
 """The maximum length of a displayed key, value or message."""

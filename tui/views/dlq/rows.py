@@ -5,16 +5,16 @@ from __future__ import annotations
 from collections.abc import Mapping, Set
 from typing import Final
 
-from ktui._adapters.common.formats import counted
-from ktui._adapters.dlq.causes import CauseCount, CauseReport, DeadLetterSummary
-from ktui._adapters.dlq.dead_letter import MAX_SEND_BACKS, RecordId, SourceLocation, valid_timestamp
-from ktui._tui.cells.values import text_cell, time_cell
-from ktui._tui.text.dlq import NO_CAUSE_IN_HEADERS, cause_parts
-from ktui._tui.text.formats import UNKNOWN, number
-from ktui._tui.text.sanitise import safe
-from ktui._tui.text.times import TimeFormatter
-from ktui._widgets.tables.rows import Row
-from ktui._widgets.text.cells import Align, Cell, ColumnSpec, Line, TextRun, Tone
+from ktui.adapters.common.formats import counted
+from ktui.adapters.dlq.causes import CauseCount, CauseReport, DeadLetterSummary
+from ktui.adapters.dlq.dead_letter import MAX_SEND_BACKS, RecordId, SourceLocation, valid_timestamp
+from ktui.tui.cells.values import text_cell, time_cell
+from ktui.tui.text.dlq import NO_CAUSE_IN_HEADERS, cause_parts
+from ktui.tui.text.formats import UNKNOWN, number
+from ktui.tui.text.sanitise import safe
+from ktui.tui.text.times import TimeFormatter
+from ktui.widgets.tables.rows import Row
+from ktui.widgets.text.cells import Align, Cell, ColumnSpec, Line, TextRun, Tone
 
 LETTER_COLUMNS: Final = (
     ColumnSpec("time", "TIME", 12),

@@ -7,42 +7,42 @@ from typing import TYPE_CHECKING, ClassVar, Final
 
 from textual import on
 
-from ktui._adapters.cluster.model import ReadFailure
-from ktui._adapters.common.decoded_text import RecordPart
-from ktui._adapters.common.formats import counted
-from ktui._adapters.common.masking import Masks
-from ktui._adapters.common.steps import Steps
-from ktui._adapters.dlq.causes import (
+from ktui.adapters.cluster.model import ReadFailure
+from ktui.adapters.common.decoded_text import RecordPart
+from ktui.adapters.common.formats import counted
+from ktui.adapters.common.masking import Masks
+from ktui.adapters.common.steps import Steps
+from ktui.adapters.dlq.causes import (
     CauseCount,
     CauseCounter,
     CauseReport,
     DeadLetterSummary,
     detect_dead_letter_writer,
 )
-from ktui._adapters.dlq.dead_letter import RecordId
-from ktui._adapters.dlq.names import has_dead_letter_name
-from ktui._tui.actions.page_stack import Location, ScreenName
-from ktui._tui.actions.selection import Selection
-from ktui._tui.console.state import ConsoleState
-from ktui._tui.lists.name_filter import NameFilter
-from ktui._tui.resources.dlq import SCREEN, SelectedDeadLetters
-from ktui._tui.subject import NO_SUBJECT, Kind, Subject
-from ktui._tui.text.dlq import cause_text
-from ktui._tui.text.sanitise import safe
-from ktui._tui.views.detailed_table import DetailedTableView
-from ktui._tui.views.dlq import rows
-from ktui._tui.views.dlq.comparison import DeadLetterDecoder, DeadLetterPair, pair_lines, read_pair
-from ktui._tui.views.help_page import HelpPage
-from ktui._tui.views.messages import Navigate
-from ktui._tui.views.periodic_reader import PeriodicReader
-from ktui._tui.views.tail.read_options import create_decoder
-from ktui._tui.views.topic.dead_letter_note import find_dead_letter_connector
-from ktui._widgets.tables.big_table import BigTable
-from ktui._widgets.tables.rows import EMPTY_MODEL, Row, RowModel, TupleModel
-from ktui._widgets.text.cells import ColumnSpec, Line, TextRun, Tone
+from ktui.adapters.dlq.dead_letter import RecordId
+from ktui.adapters.dlq.names import has_dead_letter_name
+from ktui.tui.actions.page_stack import Location, ScreenName
+from ktui.tui.actions.selection import Selection
+from ktui.tui.console.state import ConsoleState
+from ktui.tui.lists.name_filter import NameFilter
+from ktui.tui.resources.dlq import SCREEN, SelectedDeadLetters
+from ktui.tui.subject import NO_SUBJECT, Kind, Subject
+from ktui.tui.text.dlq import cause_text
+from ktui.tui.text.sanitise import safe
+from ktui.tui.views.detailed_table import DetailedTableView
+from ktui.tui.views.dlq import rows
+from ktui.tui.views.dlq.comparison import DeadLetterDecoder, DeadLetterPair, pair_lines, read_pair
+from ktui.tui.views.help_page import HelpPage
+from ktui.tui.views.messages import Navigate
+from ktui.tui.views.periodic_reader import PeriodicReader
+from ktui.tui.views.tail.read_options import create_decoder
+from ktui.tui.views.topic.dead_letter_note import find_dead_letter_connector
+from ktui.widgets.tables.big_table import BigTable
+from ktui.widgets.tables.rows import EMPTY_MODEL, Row, RowModel, TupleModel
+from ktui.widgets.text.cells import ColumnSpec, Line, TextRun, Tone
 
 if TYPE_CHECKING:
-    from ktui._adapters.live.connect import LiveCluster
+    from ktui.adapters.live.connect import LiveCluster
 
 PERIOD_S: Final = 3.0
 PAIR_PERIOD_S: Final = 60.0

@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Final
 
-from ktui._adapters.cluster.model import Mode
-from ktui._adapters.timeline.entries import TimelineEntry
-from ktui._adapters.timeline.event_group import EventGroup
-from ktui._adapters.timeline.kinds import EventKind
-from ktui._tui.text.events import (
+from ktui.adapters.cluster.model import Mode
+from ktui.adapters.timeline.entries import TimelineEntry
+from ktui.adapters.timeline.event_group import EventGroup
+from ktui.adapters.timeline.kinds import EventKind
+from ktui.tui.text.events import (
     describe_consequences,
     describe_outcome,
     entry_tone,
@@ -17,14 +17,14 @@ from ktui._tui.text.events import (
     event_group_tone,
     format_entry_time,
 )
-from ktui._tui.text.formats import number
-from ktui._tui.text.sanitise import safe
-from ktui._tui.views.detailed_table import heading
-from ktui._tui.views.events.rows import EventTimeFormat, is_expandable, split_event_text
-from ktui._widgets.text.cells import Line, TextRun, Tone
-from ktui._widgets.text.fitting import fit, text_width, wrap_line
-from ktui._widgets.text.labels import Labels
-from ktui._widgets.text.name_index import NameIndex
+from ktui.tui.text.formats import number
+from ktui.tui.text.sanitise import safe
+from ktui.tui.views.detailed_table import heading
+from ktui.tui.views.events.rows import EventTimeFormat, is_expandable, split_event_text
+from ktui.widgets.text.cells import Line, TextRun, Tone
+from ktui.widgets.text.fitting import fit, text_width, wrap_line
+from ktui.widgets.text.labels import Labels
+from ktui.widgets.text.name_index import NameIndex
 
 _MIN_SUBJECT_WIDTH: Final = 14
 _SAMPLED_ENTRIES: Final = 100

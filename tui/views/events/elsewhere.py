@@ -5,15 +5,15 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from typing import Final
 
-from ktui._adapters.common.formats import counted
-from ktui._adapters.rates.change_rule import TrafficChange
-from ktui._tui.cells.group_attention import problem_tones
-from ktui._tui.console.state import ConsoleState
-from ktui._tui.text.formats import rate
-from ktui._tui.text.names import short_name
-from ktui._tui.text.traffic_changes import describe_change, notable_changes
-from ktui._widgets.text.cells import Line, TextRun, Tone
-from ktui._widgets.text.fitting import wrap_line
+from ktui.adapters.common.formats import counted
+from ktui.adapters.rates.change_rule import TrafficChange
+from ktui.tui.cells.group_attention import problem_tones
+from ktui.tui.console.state import ConsoleState
+from ktui.tui.text.formats import rate
+from ktui.tui.text.names import short_name
+from ktui.tui.text.traffic_changes import describe_change, notable_changes
+from ktui.widgets.text.cells import Line, TextRun, Tone
+from ktui.widgets.text.fitting import wrap_line
 
 _MIN_TOPICS: Final = 3
 _NAME_WIDTH: Final = 30

@@ -10,23 +10,23 @@ from dataclasses import dataclass, field
 from functools import cached_property
 from typing import Final
 
-from ktui._adapters.cluster.topics import TopicMap
-from ktui._adapters.common.formats import counted
-from ktui._adapters.common.steps import Steps
-from ktui._adapters.live.state_publisher import ClusterState
-from ktui._adapters.timeline.entries import TimelineEntry
-from ktui._adapters.timeline.event_group import EventGroup, TimelineSnapshot
-from ktui._adapters.timeline.kinds import UNCLEAN
-from ktui._adapters.timeline.milestones import with_milestones
-from ktui._frozen import frozen
-from ktui._tui.cells.names import topic_names
-from ktui._tui.cells.values import time_cell
-from ktui._tui.console.saved.history import TimelineWithHistory
-from ktui._tui.lists.matching import EffectMatcher
-from ktui._tui.lists.name_filter import NameFilter
-from ktui._tui.lists.query import Query
-from ktui._tui.subject import NO_SUBJECT
-from ktui._tui.text.events import (
+from ktui.adapters.cluster.topics import TopicMap
+from ktui.adapters.common.formats import counted
+from ktui.adapters.common.steps import Steps
+from ktui.adapters.live.state_publisher import ClusterState
+from ktui.adapters.timeline.entries import TimelineEntry
+from ktui.adapters.timeline.event_group import EventGroup, TimelineSnapshot
+from ktui.adapters.timeline.kinds import UNCLEAN
+from ktui.adapters.timeline.milestones import with_milestones
+from ktui.frozen import frozen
+from ktui.tui.cells.names import topic_names
+from ktui.tui.cells.values import time_cell
+from ktui.tui.console.saved.history import TimelineWithHistory
+from ktui.tui.lists.matching import EffectMatcher
+from ktui.tui.lists.name_filter import NameFilter
+from ktui.tui.lists.query import Query
+from ktui.tui.subject import NO_SUBJECT
+from ktui.tui.text.events import (
     OBSERVED,
     describe_consequences,
     describe_entry,
@@ -36,12 +36,12 @@ from ktui._tui.text.events import (
     event_group_tone,
     short_outcome,
 )
-from ktui._tui.text.formats import number
-from ktui._tui.text.times import TimeFormatter
-from ktui._tui.views.events import subjects
-from ktui._widgets.tables.names import NamedRows, NameParts
-from ktui._widgets.tables.rows import Row
-from ktui._widgets.text.cells import Align, ColumnSpec, Line, TextRun, Tone
+from ktui.tui.text.formats import number
+from ktui.tui.text.times import TimeFormatter
+from ktui.tui.views.events import subjects
+from ktui.widgets.tables.names import NamedRows, NameParts
+from ktui.widgets.tables.rows import Row
+from ktui.widgets.text.cells import Align, ColumnSpec, Line, TextRun, Tone
 
 COLUMNS: Final = (
     ColumnSpec("time", "TIME", 13),

@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Iterator
 
-from ktui._adapters.timeline.changes import ChangeBlock
-from ktui._adapters.timeline.entries import TimelineEntry
-from ktui._adapters.timeline.event_group import EventGroup
-from ktui._adapters.timeline.kinds import KINDS, EventKind
-from ktui._tui.lists.relations import PROBLEM
-from ktui._tui.subject import Kind, Ref, Subject, partition_subject, subject_of
+from ktui.adapters.timeline.changes import ChangeBlock
+from ktui.adapters.timeline.entries import TimelineEntry
+from ktui.adapters.timeline.event_group import EventGroup
+from ktui.adapters.timeline.kinds import KINDS, EventKind
+from ktui.tui.lists.relations import PROBLEM
+from ktui.tui.subject import Kind, Ref, Subject, partition_subject, subject_of
 
 
 def entry_subject(entry: TimelineEntry) -> Subject:

@@ -10,33 +10,33 @@ from typing import ClassVar, Final
 from textual import on
 from textual.widget import Widget
 
-from ktui._adapters.common.formats import counted
-from ktui._adapters.common.steps import Steps
-from ktui._adapters.timeline.entries import TimelineEntry
-from ktui._adapters.timeline.milestones import Milestone
-from ktui._tui.actions.page_stack import Location, ScreenName
-from ktui._tui.console.recordings import is_recorded
-from ktui._tui.console.state import ConsoleState
-from ktui._tui.exports.event_json import entry_line
-from ktui._tui.exports.new_files import write_new_files
-from ktui._tui.lists.matching import EffectMatcher
-from ktui._tui.lists.name_filter import NameFilter
-from ktui._tui.subject import NO_SUBJECT, Kind, Subject
-from ktui._tui.text.events import OBSERVED, summarize_event_group
-from ktui._tui.text.times import TimeFormatter
-from ktui._tui.text.traffic_changes import notable_changes
-from ktui._tui.views.detailed_table import SPACER_HEIGHT, DetailedTableView
-from ktui._tui.views.events import rows as events
-from ktui._tui.views.events.details import earlier_events_hint, entry_lines, event_group_lines
-from ktui._tui.views.events.elsewhere import changes_elsewhere
-from ktui._tui.views.events.rows import FilteredEventGroups
-from ktui._tui.views.events.subjects import entry_subject, group_subject
-from ktui._tui.views.help_page import HelpPage
-from ktui._tui.views.messages import Navigate, Say
-from ktui._widgets.lines.lines_panel import LinesPanel
-from ktui._widgets.tables.big_table import HEADER_HEIGHT, BigTable
-from ktui._widgets.tables.rows import RowModel
-from ktui._widgets.text.cells import Line, TextRun, Tone
+from ktui.adapters.common.formats import counted
+from ktui.adapters.common.steps import Steps
+from ktui.adapters.timeline.entries import TimelineEntry
+from ktui.adapters.timeline.milestones import Milestone
+from ktui.tui.actions.page_stack import Location, ScreenName
+from ktui.tui.console.recordings import is_recorded
+from ktui.tui.console.state import ConsoleState
+from ktui.tui.exports.event_json import entry_line
+from ktui.tui.exports.new_files import write_new_files
+from ktui.tui.lists.matching import EffectMatcher
+from ktui.tui.lists.name_filter import NameFilter
+from ktui.tui.subject import NO_SUBJECT, Kind, Subject
+from ktui.tui.text.events import OBSERVED, summarize_event_group
+from ktui.tui.text.times import TimeFormatter
+from ktui.tui.text.traffic_changes import notable_changes
+from ktui.tui.views.detailed_table import SPACER_HEIGHT, DetailedTableView
+from ktui.tui.views.events import rows as events
+from ktui.tui.views.events.details import earlier_events_hint, entry_lines, event_group_lines
+from ktui.tui.views.events.elsewhere import changes_elsewhere
+from ktui.tui.views.events.rows import FilteredEventGroups
+from ktui.tui.views.events.subjects import entry_subject, group_subject
+from ktui.tui.views.help_page import HelpPage
+from ktui.tui.views.messages import Navigate, Say
+from ktui.widgets.lines.lines_panel import LinesPanel
+from ktui.widgets.tables.big_table import HEADER_HEIGHT, BigTable
+from ktui.widgets.tables.rows import RowModel
+from ktui.widgets.text.cells import Line, TextRun, Tone
 
 _RESERVED_ROWS: Final = 9
 """The height of the title, an empty table and the other hints."""

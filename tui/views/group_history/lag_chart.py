@@ -5,13 +5,13 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import NamedTuple
 
-from ktui._adapters.groups.model import PAST_STEP_S, LagTimeline
-from ktui._tui.text.times import TimeFormatter
-from ktui._widgets.charts.area_chart import AreaData, Points, area_chart
-from ktui._widgets.charts.chart_axes import short_number
-from ktui._widgets.charts.marks import ChartEvent
-from ktui._widgets.charts.sparklines import Glyphs
-from ktui._widgets.text.cells import Line, TextRun, Tone
+from ktui.adapters.groups.model import PAST_STEP_S, LagTimeline
+from ktui.tui.text.times import TimeFormatter
+from ktui.widgets.charts.area_chart import AreaData, Points, area_chart
+from ktui.widgets.charts.chart_axes import short_number
+from ktui.widgets.charts.marks import ChartEvent
+from ktui.widgets.charts.sparklines import Glyphs
+from ktui.widgets.text.cells import Line, TextRun, Tone
 
 
 class LagChartSize(NamedTuple):

@@ -5,18 +5,18 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Final
 
-from ktui._adapters.common.formats import and_more, counted
-from ktui._adapters.groups.history.events import GroupEvent, GroupEventKind, group_events, members_at
-from ktui._adapters.groups.history.lag import GroupHistory, LagPeriod
-from ktui._adapters.groups.model import Member
-from ktui._tui.cells.values import time_cell
-from ktui._tui.text.formats import UNKNOWN, age, number
-from ktui._tui.text.sanitise import safe
-from ktui._tui.text.times import TimeFormatter
-from ktui._tui.views.group_history.lag_chart import LagChartSize, draw_lag_chart
-from ktui._widgets.charts.marks import ChartEvent
-from ktui._widgets.tables.rows import Row
-from ktui._widgets.text.cells import Align, ColumnSpec, Line, TextRun, Tone
+from ktui.adapters.common.formats import and_more, counted
+from ktui.adapters.groups.history.events import GroupEvent, GroupEventKind, group_events, members_at
+from ktui.adapters.groups.history.lag import GroupHistory, LagPeriod
+from ktui.adapters.groups.model import Member
+from ktui.tui.cells.values import time_cell
+from ktui.tui.text.formats import UNKNOWN, age, number
+from ktui.tui.text.sanitise import safe
+from ktui.tui.text.times import TimeFormatter
+from ktui.tui.views.group_history.lag_chart import LagChartSize, draw_lag_chart
+from ktui.widgets.charts.marks import ChartEvent
+from ktui.widgets.tables.rows import Row
+from ktui.widgets.text.cells import Align, ColumnSpec, Line, TextRun, Tone
 
 COLUMNS: Final = (
     ColumnSpec("at", "TIME", 12),

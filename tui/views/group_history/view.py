@@ -8,29 +8,29 @@ from typing import TYPE_CHECKING, ClassVar, Final
 
 from textual.widget import Widget
 
-from ktui._adapters.cluster.model import ReadFailure
-from ktui._adapters.common.errors import NoResponseError
-from ktui._adapters.groups.history.lag import GroupHistory, compute_history, read_history
-from ktui._adapters.groups.history.model import GroupLog
-from ktui._adapters.groups.snapshot import GroupInterest
-from ktui._tui.actions.page_stack import Location
-from ktui._tui.console.state import ConsoleState
-from ktui._tui.lists.name_filter import NameFilter
-from ktui._tui.subject import NO_SUBJECT, Kind, Subject
-from ktui._tui.text.sanitise import safe
-from ktui._tui.views.group_history import rows
-from ktui._tui.views.group_history.lag_chart import LagChartSize, observed_lag_chart
-from ktui._tui.views.help_page import HelpPage
-from ktui._tui.views.page_tab import PageTabView
-from ktui._tui.views.periodic_reader import PeriodicReader
-from ktui._tui.views.table_screen import TableScreen
-from ktui._widgets.lines.lines_panel import LinesPanel
-from ktui._widgets.tables.big_table import BigTable
-from ktui._widgets.tables.rows import EMPTY_MODEL, TupleModel
-from ktui._widgets.text.cells import Line, TextRun, Tone
+from ktui.adapters.cluster.model import ReadFailure
+from ktui.adapters.common.errors import NoResponseError
+from ktui.adapters.groups.history.lag import GroupHistory, compute_history, read_history
+from ktui.adapters.groups.history.model import GroupLog
+from ktui.adapters.groups.snapshot import GroupInterest
+from ktui.tui.actions.page_stack import Location
+from ktui.tui.console.state import ConsoleState
+from ktui.tui.lists.name_filter import NameFilter
+from ktui.tui.subject import NO_SUBJECT, Kind, Subject
+from ktui.tui.text.sanitise import safe
+from ktui.tui.views.group_history import rows
+from ktui.tui.views.group_history.lag_chart import LagChartSize, observed_lag_chart
+from ktui.tui.views.help_page import HelpPage
+from ktui.tui.views.page_tab import PageTabView
+from ktui.tui.views.periodic_reader import PeriodicReader
+from ktui.tui.views.table_screen import TableScreen
+from ktui.widgets.lines.lines_panel import LinesPanel
+from ktui.widgets.tables.big_table import BigTable
+from ktui.widgets.tables.rows import EMPTY_MODEL, TupleModel
+from ktui.widgets.text.cells import Line, TextRun, Tone
 
 if TYPE_CHECKING:
-    from ktui._adapters.live.connect import LiveCluster
+    from ktui.adapters.live.connect import LiveCluster
 
 SPANS: Final = {
     "1 h": timedelta(hours=1),

@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
-from ktui._adapters.changes.groups.reset_change import SKIP_LABEL, TIME_LABEL
-from ktui._adapters.changes.registry import OPERATIONS_BY_NAME
-from ktui._adapters.groups.model import LagStatus
-from ktui._adapters.groups.snapshot import GroupsSnapshot
-from ktui._tui.actions.selection import Selection
-from ktui._tui.dialogs.host import DialogHost, show_change
-from ktui._tui.dialogs.opening import prompt_for_change
-from ktui._tui.resources.groups import SelectedGroup
+from ktui.adapters.changes.groups.reset_change import SKIP_LABEL, TIME_LABEL
+from ktui.adapters.changes.registry import OPERATIONS_BY_NAME
+from ktui.adapters.groups.model import LagStatus
+from ktui.adapters.groups.snapshot import GroupsSnapshot
+from ktui.tui.actions.selection import Selection
+from ktui.tui.dialogs.host import DialogHost, show_change
+from ktui.tui.dialogs.opening import prompt_for_change
+from ktui.tui.resources.groups import SelectedGroup
 
 
 async def prompt_reset_offsets(app: DialogHost, chosen: Selection) -> None:

@@ -5,18 +5,18 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping, Sequence
 from typing import TYPE_CHECKING, Final
 
-from ktui._adapters.changes.topics.configs import ConfigOwner, read_configs
-from ktui._adapters.client.requests.config_values import ConfigValue
-from ktui._adapters.cluster.model import ReadFailure
-from ktui._tui.dialogs.config_details import ConfigDetails
-from ktui._tui.text.sanitise import safe
-from ktui._tui.text.setting_rows import config_rows
-from ktui._tui.views.periodic_reader import PeriodicReader
-from ktui._tui.views.tabbed_view import TabbedView
-from ktui._widgets.tables.rows import TupleModel
+from ktui.adapters.changes.topics.configs import ConfigOwner, read_configs
+from ktui.adapters.client.requests.config_values import ConfigValue
+from ktui.adapters.cluster.model import ReadFailure
+from ktui.tui.dialogs.config_details import ConfigDetails
+from ktui.tui.text.sanitise import safe
+from ktui.tui.text.setting_rows import config_rows
+from ktui.tui.views.periodic_reader import PeriodicReader
+from ktui.tui.views.tabbed_view import TabbedView
+from ktui.widgets.tables.rows import TupleModel
 
 if TYPE_CHECKING:
-    from ktui._adapters.live.connect import LiveCluster
+    from ktui.adapters.live.connect import LiveCluster
 
 _PERIOD_S: Final = 15.0
 

@@ -6,25 +6,25 @@ from collections.abc import Mapping, Sequence
 from itertools import zip_longest
 from typing import Final, NamedTuple
 
-from ktui._adapters.common.formats import counted
-from ktui._adapters.groups.model import GroupDetail, GroupPartition, GroupType
-from ktui._tui.cells.lag_cells import committed_cell, is_behind, time_lag_cell
-from ktui._tui.cells.offline_lag import (
+from ktui.adapters.common.formats import counted
+from ktui.adapters.groups.model import GroupDetail, GroupPartition, GroupType
+from ktui.tui.cells.lag_cells import committed_cell, is_behind, time_lag_cell
+from ktui.tui.cells.offline_lag import (
     NONE_OFFLINE,
     OFFLINE_CELL,
     Offline,
     end_and_lag,
 )
-from ktui._tui.text.formats import number
-from ktui._tui.text.names import short_partition
-from ktui._tui.text.sanitise import safe
-from ktui._tui.text.times import TimeFormatter
-from ktui._tui.views.detailed_table import heading
-from ktui._tui.views.group_history.lag_chart import LagChartSize, observed_lag_chart
-from ktui._tui.views.groups.notes import RetentionLookup, lag_advice, offset_warnings
-from ktui._widgets.charts.sparklines import Glyphs
-from ktui._widgets.text.cells import Align, Line, TextRun, Tone
-from ktui._widgets.text.fitting import cell_width, fit, fit_line, wrap_line
+from ktui.tui.text.formats import number
+from ktui.tui.text.names import short_partition
+from ktui.tui.text.sanitise import safe
+from ktui.tui.text.times import TimeFormatter
+from ktui.tui.views.detailed_table import heading
+from ktui.tui.views.group_history.lag_chart import LagChartSize, observed_lag_chart
+from ktui.tui.views.groups.notes import RetentionLookup, lag_advice, offset_warnings
+from ktui.widgets.charts.sparklines import Glyphs
+from ktui.widgets.text.cells import Align, Line, TextRun, Tone
+from ktui.widgets.text.fitting import cell_width, fit, fit_line, wrap_line
 
 _MAX_NAME_WIDTH: Final = 30
 _BESIDE_NAME_WIDTH: Final = 110

@@ -6,14 +6,14 @@ from collections.abc import Callable, Hashable, Iterable, Iterator, Mapping, Seq
 from functools import cached_property
 from typing import Final
 
-from ktui._adapters.acls.model import quote_if_padded
-from ktui._adapters.common.formats import and_more, counted
-from ktui._adapters.groups.consumed import as_consumed, other_partitions
-from ktui._adapters.groups.model import GroupDetail, GroupListing, GroupPartition, LagStatus, Member
-from ktui._adapters.groups.topology import Topology
-from ktui._tui.cells.group_attention import console_state_cell
-from ktui._tui.cells.group_cells import group_state, group_type_label
-from ktui._tui.cells.lag_cells import (
+from ktui.adapters.acls.model import quote_if_padded
+from ktui.adapters.common.formats import and_more, counted
+from ktui.adapters.groups.consumed import as_consumed, other_partitions
+from ktui.adapters.groups.model import GroupDetail, GroupListing, GroupPartition, LagStatus, Member
+from ktui.adapters.groups.topology import Topology
+from ktui.tui.cells.group_attention import console_state_cell
+from ktui.tui.cells.group_cells import group_state, group_type_label
+from ktui.tui.cells.lag_cells import (
     NO_MEMBERS,
     NONE,
     catch_up_cell,
@@ -23,8 +23,8 @@ from ktui._tui.cells.lag_cells import (
     time_lag_cell,
     trend_cell,
 )
-from ktui._tui.cells.names import names_or_count
-from ktui._tui.cells.offline_lag import (
+from ktui.tui.cells.names import names_or_count
+from ktui.tui.cells.offline_lag import (
     NONE_OFFLINE,
     OFFLINE_CELL,
     OFFLINE_SYMBOL,
@@ -33,14 +33,14 @@ from ktui._tui.cells.offline_lag import (
     offline_count_cell,
     total_lag_cell,
 )
-from ktui._tui.cells.values import text_cell
-from ktui._tui.text.formats import UNKNOWN, number
-from ktui._tui.text.sanitise import safe
-from ktui._tui.text.subscriptions import subscription_terms
-from ktui._tui.views.groups.notes import RetentionLookup, offset_warnings
-from ktui._widgets.tables.names import NamedRows, NameParts
-from ktui._widgets.tables.rows import Row
-from ktui._widgets.text.cells import Align, ColumnSpec, Line, TextRun, Tone
+from ktui.tui.cells.values import text_cell
+from ktui.tui.text.formats import UNKNOWN, number
+from ktui.tui.text.sanitise import safe
+from ktui.tui.text.subscriptions import subscription_terms
+from ktui.tui.views.groups.notes import RetentionLookup, offset_warnings
+from ktui.widgets.tables.names import NamedRows, NameParts
+from ktui.widgets.tables.rows import Row
+from ktui.widgets.text.cells import Align, ColumnSpec, Line, TextRun, Tone
 
 PARTITION_COLUMNS: Final = (
     ColumnSpec("topic", "TOPIC", 20, grow=True, min_width=12, holds_names=True),

@@ -9,38 +9,38 @@ from typing import ClassVar, Final
 from textual import on
 from textual.widget import Widget
 
-from ktui._adapters.changes.groups.offsets_file import format_offsets_csv
-from ktui._adapters.cluster.model import ReadFailure
-from ktui._adapters.common.formats import counted
-from ktui._adapters.groups.health import has_members
-from ktui._adapters.groups.model import GroupDetail, GroupListing, GroupPartition, Member
-from ktui._adapters.groups.snapshot import GroupInterest
-from ktui._tui.actions.page_stack import Location, ScreenName
-from ktui._tui.actions.selection import Selection, group_by_topic
-from ktui._tui.cells.offline_lag import (
+from ktui.adapters.changes.groups.offsets_file import format_offsets_csv
+from ktui.adapters.cluster.model import ReadFailure
+from ktui.adapters.common.formats import counted
+from ktui.adapters.groups.health import has_members
+from ktui.adapters.groups.model import GroupDetail, GroupListing, GroupPartition, Member
+from ktui.adapters.groups.snapshot import GroupInterest
+from ktui.tui.actions.page_stack import Location, ScreenName
+from ktui.tui.actions.selection import Selection, group_by_topic
+from ktui.tui.cells.offline_lag import (
     offline_in,
 )
-from ktui._tui.console.state import ConsoleState
-from ktui._tui.exports.new_files import write_new_files
-from ktui._tui.resources.groups import SelectedGroup
-from ktui._tui.subject import NO_SUBJECT, Kind, Ref, Subject, partition_subject
-from ktui._tui.text import setting_rows
-from ktui._tui.text.chart_data import file_stem
-from ktui._tui.text.internal_topics import no_groups_hint, no_groups_reason
-from ktui._tui.text.sanitise import safe
-from ktui._tui.text.unsupported import GROUPS_UNSUPPORTED
-from ktui._tui.views.choices import unread_records
-from ktui._tui.views.groups import group_rows
-from ktui._tui.views.groups.configs import GroupConfigs
-from ktui._tui.views.groups.notes import retention_lookup
-from ktui._tui.views.help_page import HelpPage
-from ktui._tui.views.messages import Navigate, Say
-from ktui._tui.views.object_keys import IRREVERSIBLE
-from ktui._tui.views.page_tab import PageTabView
-from ktui._tui.views.tabbed_view import TabbedView
-from ktui._widgets.tables.big_table import BigTable
-from ktui._widgets.tables.rows import EMPTY_MODEL, RowModel, TupleModel
-from ktui._widgets.text.cells import Line
+from ktui.tui.console.state import ConsoleState
+from ktui.tui.exports.new_files import write_new_files
+from ktui.tui.resources.groups import SelectedGroup
+from ktui.tui.subject import NO_SUBJECT, Kind, Ref, Subject, partition_subject
+from ktui.tui.text import setting_rows
+from ktui.tui.text.chart_data import file_stem
+from ktui.tui.text.internal_topics import no_groups_hint, no_groups_reason
+from ktui.tui.text.sanitise import safe
+from ktui.tui.text.unsupported import GROUPS_UNSUPPORTED
+from ktui.tui.views.choices import unread_records
+from ktui.tui.views.groups import group_rows
+from ktui.tui.views.groups.configs import GroupConfigs
+from ktui.tui.views.groups.notes import retention_lookup
+from ktui.tui.views.help_page import HelpPage
+from ktui.tui.views.messages import Navigate, Say
+from ktui.tui.views.object_keys import IRREVERSIBLE
+from ktui.tui.views.page_tab import PageTabView
+from ktui.tui.views.tabbed_view import TabbedView
+from ktui.widgets.tables.big_table import BigTable
+from ktui.widgets.tables.rows import EMPTY_MODEL, RowModel, TupleModel
+from ktui.widgets.text.cells import Line
 
 
 class GroupTab(StrEnum):

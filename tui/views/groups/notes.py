@@ -6,23 +6,23 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from math import inf
 from typing import Final
 
-from ktui._adapters.client.types import TopicPartition
-from ktui._adapters.cluster.model import DiskSizes
-from ktui._adapters.cluster.topics import UNKNOWN_SETTINGS, TopicMap, TopicSettings
-from ktui._adapters.common.formats import and_more, counted
-from ktui._adapters.groups.consumed import consumed_partitions
-from ktui._adapters.groups.model import GroupDetail, GroupPartition, GroupType, LagStatus
-from ktui._adapters.groups.verdict import group_status, is_stuck, stuck_before_first_commit
-from ktui._frozen import frozen
-from ktui._tui.actions.commands import BY_NAME, key_text
-from ktui._tui.cells.lag_cells import STATUS_TONE
-from ktui._tui.cells.offline_lag import (
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.cluster.model import DiskSizes
+from ktui.adapters.cluster.topics import UNKNOWN_SETTINGS, TopicMap, TopicSettings
+from ktui.adapters.common.formats import and_more, counted
+from ktui.adapters.groups.consumed import consumed_partitions
+from ktui.adapters.groups.model import GroupDetail, GroupPartition, GroupType, LagStatus
+from ktui.adapters.groups.verdict import group_status, is_stuck, stuck_before_first_commit
+from ktui.frozen import frozen
+from ktui.tui.actions.commands import BY_NAME, key_text
+from ktui.tui.cells.lag_cells import STATUS_TONE
+from ktui.tui.cells.offline_lag import (
     NONE_OFFLINE,
     Offline,
 )
-from ktui._tui.text.formats import age
-from ktui._tui.text.sanitise import safe
-from ktui._widgets.text.cells import Line, TextRun, Tone
+from ktui.tui.text.formats import age
+from ktui.tui.text.sanitise import safe
+from ktui.widgets.text.cells import Line, TextRun, Tone
 
 MAX_LISTED_PARTITIONS: Final = 3
 _NEAR_SIZE: Final = 0.8

@@ -10,16 +10,16 @@ from dataclasses import replace
 from math import inf
 from typing import Final
 
-from ktui._adapters.acls.model import quote_if_padded
-from ktui._adapters.cluster.topics import TopicMap
-from ktui._adapters.common.steps import Steps, sorted_in_steps
-from ktui._adapters.groups.consumed import as_consumed
-from ktui._adapters.groups.model import GroupDetail, GroupListing, LagStatus
-from ktui._adapters.groups.snapshot import GroupsSnapshot
-from ktui._adapters.problems.tracker import ProblemsSnapshot
-from ktui._tui.cells.group_attention import console_state_cell, problem_tones, toned_status
-from ktui._tui.cells.group_cells import group_state, group_type_label, members_cell
-from ktui._tui.cells.lag_cells import (
+from ktui.adapters.acls.model import quote_if_padded
+from ktui.adapters.cluster.topics import TopicMap
+from ktui.adapters.common.steps import Steps, sorted_in_steps
+from ktui.adapters.groups.consumed import as_consumed
+from ktui.adapters.groups.model import GroupDetail, GroupListing, LagStatus
+from ktui.adapters.groups.snapshot import GroupsSnapshot
+from ktui.adapters.problems.tracker import ProblemsSnapshot
+from ktui.tui.cells.group_attention import console_state_cell, problem_tones, toned_status
+from ktui.tui.cells.group_cells import group_state, group_type_label, members_cell
+from ktui.tui.cells.lag_cells import (
     NO_MEMBERS,
     READING,
     catch_up_cell,
@@ -30,7 +30,7 @@ from ktui._tui.cells.lag_cells import (
     time_lag_cell,
     trend_cell,
 )
-from ktui._tui.cells.offline_lag import (
+from ktui.tui.cells.offline_lag import (
     NONE_OFFLINE,
     OFFLINE_SYMBOL,
     Offline,
@@ -38,12 +38,12 @@ from ktui._tui.cells.offline_lag import (
     offline_in,
     total_lag_cell,
 )
-from ktui._tui.cells.rates import SparkWidths
-from ktui._tui.text.formats import UNKNOWN
-from ktui._tui.text.sanitise import safe
-from ktui._widgets.tables.names import NamedRows, NameParts
-from ktui._widgets.tables.rows import Row, cells_in_order
-from ktui._widgets.text.cells import Align, Cell, ColumnSpec, TextRun, Tone
+from ktui.tui.cells.rates import SparkWidths
+from ktui.tui.text.formats import UNKNOWN
+from ktui.tui.text.sanitise import safe
+from ktui.widgets.tables.names import NamedRows, NameParts
+from ktui.widgets.tables.rows import Row, cells_in_order
+from ktui.widgets.text.cells import Align, Cell, ColumnSpec, TextRun, Tone
 
 
 def columns(spark_width: int) -> tuple[ColumnSpec, ...]:

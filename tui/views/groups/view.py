@@ -8,36 +8,36 @@ from typing import ClassVar
 
 from textual import on
 
-from ktui._adapters.cluster.model import ReadFailure
-from ktui._adapters.common.steps import Steps, sorted_in_steps
-from ktui._adapters.groups.model import GroupListing
-from ktui._adapters.groups.snapshot import EMPTY_GROUPS, GroupInterest, GroupsSnapshot
-from ktui._tui.actions.page_stack import Location, ScreenName
-from ktui._tui.cells.group_attention import attention_rank, problem_tones
-from ktui._tui.cells.group_cells import group_state
-from ktui._tui.cells.lag_cells import LATE, NO_MEMBERS, is_behind, lag_cell
-from ktui._tui.cells.offline_lag import (
+from ktui.adapters.cluster.model import ReadFailure
+from ktui.adapters.common.steps import Steps, sorted_in_steps
+from ktui.adapters.groups.model import GroupListing
+from ktui.adapters.groups.snapshot import EMPTY_GROUPS, GroupInterest, GroupsSnapshot
+from ktui.tui.actions.page_stack import Location, ScreenName
+from ktui.tui.cells.group_attention import attention_rank, problem_tones
+from ktui.tui.cells.group_cells import group_state
+from ktui.tui.cells.lag_cells import LATE, NO_MEMBERS, is_behind, lag_cell
+from ktui.tui.cells.offline_lag import (
     offline_in,
 )
-from ktui._tui.cells.row_filter import displayed_states
-from ktui._tui.console.state import ConsoleState
-from ktui._tui.lists.cached_order import RESORT_S
-from ktui._tui.lists.query import STATE
-from ktui._tui.lists.relations import PROBLEM
-from ktui._tui.resources.groups import SelectedGroup
-from ktui._tui.subject import Kind, Subject, subject_of
-from ktui._tui.text.formats import number
-from ktui._tui.text.internal_topics import no_groups_hint, no_groups_reason
-from ktui._tui.text.unsupported import GROUPS_UNSUPPORTED
-from ktui._tui.views.detailed_table import DetailedTableView
-from ktui._tui.views.groups import rows
-from ktui._tui.views.groups.details import GroupDetailOptions, group_lines
-from ktui._tui.views.groups.notes import retention_lookup
-from ktui._tui.views.help_page import HelpPage
-from ktui._tui.views.messages import Navigate, OthersInSight
-from ktui._widgets.tables.big_table import BigTable
-from ktui._widgets.tables.rows import RowModel
-from ktui._widgets.text.cells import ColumnSpec, Line, TextRun, Tone
+from ktui.tui.cells.row_filter import displayed_states
+from ktui.tui.console.state import ConsoleState
+from ktui.tui.lists.cached_order import RESORT_S
+from ktui.tui.lists.query import STATE
+from ktui.tui.lists.relations import PROBLEM
+from ktui.tui.resources.groups import SelectedGroup
+from ktui.tui.subject import Kind, Subject, subject_of
+from ktui.tui.text.formats import number
+from ktui.tui.text.internal_topics import no_groups_hint, no_groups_reason
+from ktui.tui.text.unsupported import GROUPS_UNSUPPORTED
+from ktui.tui.views.detailed_table import DetailedTableView
+from ktui.tui.views.groups import rows
+from ktui.tui.views.groups.details import GroupDetailOptions, group_lines
+from ktui.tui.views.groups.notes import retention_lookup
+from ktui.tui.views.help_page import HelpPage
+from ktui.tui.views.messages import Navigate, OthersInSight
+from ktui.widgets.tables.big_table import BigTable
+from ktui.widgets.tables.rows import RowModel
+from ktui.widgets.text.cells import ColumnSpec, Line, TextRun, Tone
 
 
 class GroupListView(DetailedTableView):

@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from typing import Final, NamedTuple
 
-from ktui._tui.actions.command import Command, HelpGroup
-from ktui._tui.actions.commands import BY_NAME, COMMANDS, how_to_run
-from ktui._tui.views.help_page import HelpPage
+from ktui.tui.actions.command import Command, HelpGroup
+from ktui.tui.actions.commands import BY_NAME, COMMANDS, how_to_run
+from ktui.tui.views.help_page import HelpPage
 
 _EVERYWHERE: Final = ("create", "export", "pause", "refresh", "last-screen", "command")
 """The commands of every screen that are worth listing. A search finds the others."""

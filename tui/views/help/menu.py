@@ -11,16 +11,16 @@ from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
 from textual.screen import Screen
 
-from ktui._tui.text.sanitise import safe
-from ktui._tui.tty.unexpected_errors import log_unexpected_error
-from ktui._tui.views.help.actions import Action, search
-from ktui._widgets.bars.key_bar import KeyBar
-from ktui._widgets.bars.status_line import StatusLine
-from ktui._widgets.forms.dialog import SafeModalScreen
-from ktui._widgets.lines.lines_panel import LinesPanel
-from ktui._widgets.lines.segments import StatusSegment
-from ktui._widgets.text.cells import Line, TextRun, Tone
-from ktui._widgets.text.fitting import fit, text_width
+from ktui.tui.text.sanitise import safe
+from ktui.tui.tty.unexpected_errors import log_unexpected_error
+from ktui.tui.views.help.actions import Action, search
+from ktui.widgets.bars.key_bar import KeyBar
+from ktui.widgets.bars.status_line import StatusLine
+from ktui.widgets.forms.dialog import SafeModalScreen
+from ktui.widgets.lines.lines_panel import LinesPanel
+from ktui.widgets.lines.segments import StatusSegment
+from ktui.widgets.text.cells import Line, TextRun, Tone
+from ktui.widgets.text.fitting import fit, text_width
 
 _KEYS: Final = (
     ("enter", "run"), ("↑ ↓ ← →", "select"), ("tab", "legend and all keys"), ("^p", "all commands"), ("esc", "close"),

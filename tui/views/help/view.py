@@ -8,19 +8,19 @@ from typing import ClassVar, Final
 from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
 
-from ktui._adapters.client.protocol.acl_operation import AclOperation
-from ktui._adapters.rates.snapshot import EMPTY_RATES, RatesSnapshot
-from ktui._tui.actions.command import NO_ARGUMENT
-from ktui._tui.actions.commands import BY_NAME, COMMANDS, TABLE_KEYS, Command, HelpGroup, how_to_run
-from ktui._tui.actions.permissions import READ_ACCESS, documented_changes
-from ktui._tui.text.rates_help import throughput_help_lines
-from ktui._tui.views.help_page import HelpPage
-from ktui._widgets.bars.status_line import StatusLine
-from ktui._widgets.forms.dialog import SafeModalScreen
-from ktui._widgets.lines.lines_panel import LinesPanel
-from ktui._widgets.lines.segments import StatusSegment
-from ktui._widgets.text.cells import Line, TextRun, Tone, line
-from ktui._widgets.text.fitting import cell_width, fit, wrap_line
+from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.rates.snapshot import EMPTY_RATES, RatesSnapshot
+from ktui.tui.actions.command import NO_ARGUMENT
+from ktui.tui.actions.commands import BY_NAME, COMMANDS, TABLE_KEYS, Command, HelpGroup, how_to_run
+from ktui.tui.actions.permissions import READ_ACCESS, documented_changes
+from ktui.tui.text.rates_help import throughput_help_lines
+from ktui.tui.views.help_page import HelpPage
+from ktui.widgets.bars.status_line import StatusLine
+from ktui.widgets.forms.dialog import SafeModalScreen
+from ktui.widgets.lines.lines_panel import LinesPanel
+from ktui.widgets.lines.segments import StatusSegment
+from ktui.widgets.text.cells import Line, TextRun, Tone, line
+from ktui.widgets.text.fitting import cell_width, fit, wrap_line
 
 TAIL_FILTERS: Final = (
     ("word", 'text in the key, value or a header; quote "a = b"'),

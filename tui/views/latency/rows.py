@@ -5,13 +5,13 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Final
 
-from ktui._adapters.latency.model import SLOW_MS, Activity, BrokerLatency
-from ktui._adapters.rates.request_counters import Phase
-from ktui._tui.cells.response_times import response_cell, response_column
-from ktui._tui.text import latency as text
-from ktui._widgets.charts.share_bar import share_bar
-from ktui._widgets.tables.rows import Row
-from ktui._widgets.text.cells import Align, Cell, ColumnSpec, Line, TextRun, Tone
+from ktui.adapters.latency.model import SLOW_MS, Activity, BrokerLatency
+from ktui.adapters.rates.request_counters import Phase
+from ktui.tui.cells.response_times import response_cell, response_column
+from ktui.tui.text import latency as text
+from ktui.widgets.charts.share_bar import share_bar
+from ktui.widgets.tables.rows import Row
+from ktui.widgets.text.cells import Align, Cell, ColumnSpec, Line, TextRun, Tone
 
 _BAR_WIDTH: Final = 24
 _NOTABLE_WAIT_S: Final = 10.0

@@ -7,20 +7,20 @@ from typing import ClassVar
 
 from textual import on
 
-from ktui._adapters.common.steps import Steps
-from ktui._adapters.latency.model import BrokerLatency
-from ktui._tui.actions.page_stack import Location, ScreenName
-from ktui._tui.cells.rates import SparkWidths
-from ktui._tui.subject import Kind, Subject, subject_of
-from ktui._tui.text.latency import slow_brokers_text
-from ktui._tui.views.detailed_table import DetailedTableView, heading
-from ktui._tui.views.help_page import HelpPage
-from ktui._tui.views.latency import rows
-from ktui._tui.views.messages import Navigate
-from ktui._widgets.tables.big_table import BigTable
-from ktui._widgets.tables.rows import RowModel, TupleModel
-from ktui._widgets.text.cells import ColumnSpec, Line, TextRun, Tone
-from ktui._widgets.text.fitting import wrap_line
+from ktui.adapters.common.steps import Steps
+from ktui.adapters.latency.model import BrokerLatency
+from ktui.tui.actions.page_stack import Location, ScreenName
+from ktui.tui.cells.rates import SparkWidths
+from ktui.tui.subject import Kind, Subject, subject_of
+from ktui.tui.text.latency import slow_brokers_text
+from ktui.tui.views.detailed_table import DetailedTableView, heading
+from ktui.tui.views.help_page import HelpPage
+from ktui.tui.views.latency import rows
+from ktui.tui.views.messages import Navigate
+from ktui.widgets.tables.big_table import BigTable
+from ktui.widgets.tables.rows import RowModel, TupleModel
+from ktui.widgets.text.cells import ColumnSpec, Line, TextRun, Tone
+from ktui.widgets.text.fitting import wrap_line
 
 
 class LatencyView(DetailedTableView):

@@ -6,21 +6,21 @@ from dataclasses import replace
 from functools import cache, partial
 from typing import TYPE_CHECKING, Final
 
-from ktui._adapters.changes.change import Change
-from ktui._adapters.changes.log_level_timers import LogLevelTimers
-from ktui._adapters.changes.operations.set_log_level import SetLogLevel, SetLogLevelOperation
-from ktui._adapters.common.exit_hooks import before_exit
-from ktui._tui.actions.selection import Selection
-from ktui._tui.console.feed_calls import run_on_feed
-from ktui._tui.dialogs.host import DialogHost
-from ktui._tui.dialogs.opening import show_change_form
-from ktui._tui.resources.loggers import SelectedLogger
-from ktui._tui.text.sanitise import safe
-from ktui._tui.tty import terminal
-from ktui._tui.views.messages import Say
+from ktui.adapters.changes.change import Change
+from ktui.adapters.changes.log_level_timers import LogLevelTimers
+from ktui.adapters.changes.operations.set_log_level import SetLogLevel, SetLogLevelOperation
+from ktui.adapters.common.exit_hooks import before_exit
+from ktui.tui.actions.selection import Selection
+from ktui.tui.console.feed_calls import run_on_feed
+from ktui.tui.dialogs.host import DialogHost
+from ktui.tui.dialogs.opening import show_change_form
+from ktui.tui.resources.loggers import SelectedLogger
+from ktui.tui.text.sanitise import safe
+from ktui.tui.tty import terminal
+from ktui.tui.views.messages import Say
 
 if TYPE_CHECKING:
-    from ktui._adapters.live.connect import LiveCluster
+    from ktui.adapters.live.connect import LiveCluster
 
 _OFFERED: Final = {"level": "DEBUG", "duration_ms": "10m"}
 

@@ -5,13 +5,13 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from typing import Final
 
-from ktui._adapters.changes.log_level_timers import LevelTimer
-from ktui._adapters.changes.loggers import matches_parent
-from ktui._adapters.changes.operations.set_log_level import VERBOSE_LEVELS, describe_level
-from ktui._tui.text.formats import age
-from ktui._tui.text.sanitise import safe
-from ktui._widgets.tables.rows import Row
-from ktui._widgets.text.cells import ColumnSpec, TextRun, Tone
+from ktui.adapters.changes.log_level_timers import LevelTimer
+from ktui.adapters.changes.loggers import matches_parent
+from ktui.adapters.changes.operations.set_log_level import VERBOSE_LEVELS, describe_level
+from ktui.tui.text.formats import age
+from ktui.tui.text.sanitise import safe
+from ktui.widgets.tables.rows import Row
+from ktui.widgets.text.cells import ColumnSpec, TextRun, Tone
 
 COLUMNS: Final = (
     ColumnSpec("logger", "LOGGER", 72, min_width=36, holds_names=True),

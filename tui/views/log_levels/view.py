@@ -7,28 +7,28 @@ from typing import TYPE_CHECKING, ClassVar, Final, NamedTuple
 
 from textual.widget import Widget
 
-from ktui._adapters.changes.log_level_timers import LevelTimer, LogLevelTimers
-from ktui._adapters.changes.loggers import read_loggers
-from ktui._adapters.cluster.model import ReadFailure
-from ktui._adapters.common.formats import counted
-from ktui._adapters.common.steps import Steps
-from ktui._tui.actions.page_stack import Location
-from ktui._tui.actions.selection import Selection
-from ktui._tui.console.state import ConsoleState
-from ktui._tui.resources.loggers import SelectedLogger
-from ktui._tui.subject import Kind, Subject, subject_of
-from ktui._tui.text.sanitise import safe
-from ktui._tui.views.help_page import HelpPage
-from ktui._tui.views.log_levels import rows
-from ktui._tui.views.page_tab import PageTabView
-from ktui._tui.views.periodic_reader import PeriodicReader
-from ktui._tui.views.table_view import TableView
-from ktui._widgets.lines.lines_panel import LinesPanel
-from ktui._widgets.tables.rows import RowModel, TupleModel
-from ktui._widgets.text.cells import Line, TextRun, Tone
+from ktui.adapters.changes.log_level_timers import LevelTimer, LogLevelTimers
+from ktui.adapters.changes.loggers import read_loggers
+from ktui.adapters.cluster.model import ReadFailure
+from ktui.adapters.common.formats import counted
+from ktui.adapters.common.steps import Steps
+from ktui.tui.actions.page_stack import Location
+from ktui.tui.actions.selection import Selection
+from ktui.tui.console.state import ConsoleState
+from ktui.tui.resources.loggers import SelectedLogger
+from ktui.tui.subject import Kind, Subject, subject_of
+from ktui.tui.text.sanitise import safe
+from ktui.tui.views.help_page import HelpPage
+from ktui.tui.views.log_levels import rows
+from ktui.tui.views.page_tab import PageTabView
+from ktui.tui.views.periodic_reader import PeriodicReader
+from ktui.tui.views.table_view import TableView
+from ktui.widgets.lines.lines_panel import LinesPanel
+from ktui.widgets.tables.rows import RowModel, TupleModel
+from ktui.widgets.text.cells import Line, TextRun, Tone
 
 if TYPE_CHECKING:
-    from ktui._adapters.live.connect import LiveCluster
+    from ktui.adapters.live.connect import LiveCluster
 
 PERIOD_S: Final = 5.0
 

@@ -8,19 +8,19 @@ from contextlib import AsyncExitStack
 from dataclasses import replace
 from typing import TYPE_CHECKING, NamedTuple
 
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.cluster.mirror_topics import parse_mirror_topic
-from ktui._adapters.common.errors import AdapterError, AuthenticationError, ConfigError
-from ktui._adapters.live.sides import open_side
-from ktui._adapters.mirror.check import MirrorCheck
-from ktui._adapters.mirror.model import MirrorReport
-from ktui._adapters.topic_diff.side import Side
-from ktui._tui.profiles.config import Config, read_config
-from ktui._tui.profiles.connection import unattended_connection_config
-from ktui._tui.text.mirror import describe_outage
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.cluster.mirror_topics import parse_mirror_topic
+from ktui.adapters.common.errors import AdapterError, AuthenticationError, ConfigError
+from ktui.adapters.live.sides import open_side
+from ktui.adapters.mirror.check import MirrorCheck
+from ktui.adapters.mirror.model import MirrorReport
+from ktui.adapters.topic_diff.side import Side
+from ktui.tui.profiles.config import Config, read_config
+from ktui.tui.profiles.connection import unattended_connection_config
+from ktui.tui.text.mirror import describe_outage
 
 if TYPE_CHECKING:
-    from ktui._adapters.live.connect import LiveCluster
+    from ktui.adapters.live.connect import LiveCluster
 
 
 class PeerReport(NamedTuple):

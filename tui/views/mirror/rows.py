@@ -6,13 +6,13 @@ from collections.abc import Iterator
 from dataclasses import replace
 from typing import Final, NamedTuple
 
-from ktui._adapters.mirror.model import Flow, MirroredTopic, MirrorReport, StandbyGroup
-from ktui._tui.cells.values import text_cell
-from ktui._tui.text import mirror as words
-from ktui._tui.text.sanitise import safe
-from ktui._widgets.tables.rows import Row, cells_in_order
-from ktui._widgets.text.cells import Align, ColumnSpec, Line, TextRun, Tone
-from ktui._widgets.text.fitting import wrap_line
+from ktui.adapters.mirror.model import Flow, MirroredTopic, MirrorReport, StandbyGroup
+from ktui.tui.cells.values import text_cell
+from ktui.tui.text import mirror as words
+from ktui.tui.text.sanitise import safe
+from ktui.widgets.tables.rows import Row, cells_in_order
+from ktui.widgets.text.cells import Align, ColumnSpec, Line, TextRun, Tone
+from ktui.widgets.text.fitting import wrap_line
 
 COLUMNS: Final = (
     ColumnSpec("name", "NAME", 24, grow=True, min_width=14, holds_names=True),

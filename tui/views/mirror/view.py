@@ -5,28 +5,28 @@ from __future__ import annotations
 from collections.abc import Hashable, Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING, ClassVar, Final
 
-from ktui._adapters.common.formats import counted
-from ktui._adapters.common.steps import Steps, StepTimer
-from ktui._adapters.mirror.model import MirroredTopic
-from ktui._tui.actions.page_stack import Location
-from ktui._tui.console.state import ConsoleState
-from ktui._tui.subject import NO_SUBJECT, Kind, Ref, Subject, subject_of
-from ktui._tui.text import mirror as words
-from ktui._tui.text.formats import age
-from ktui._tui.text.sanitise import safe
-from ktui._tui.views.detailed_table import DetailedTableView, heading
-from ktui._tui.views.help_page import HelpPage
-from ktui._tui.views.mirror import rows
-from ktui._tui.views.mirror.monitor import MirrorMonitor, PeerReport
-from ktui._tui.views.periodic_reader import PeriodicReader
-from ktui._widgets.lines.lines_panel import LinesPanel
-from ktui._widgets.tables.rows import RowModel, TupleModel
-from ktui._widgets.text.cells import ColumnSpec, Line, TextRun, Tone
+from ktui.adapters.common.formats import counted
+from ktui.adapters.common.steps import Steps, StepTimer
+from ktui.adapters.mirror.model import MirroredTopic
+from ktui.tui.actions.page_stack import Location
+from ktui.tui.console.state import ConsoleState
+from ktui.tui.subject import NO_SUBJECT, Kind, Ref, Subject, subject_of
+from ktui.tui.text import mirror as words
+from ktui.tui.text.formats import age
+from ktui.tui.text.sanitise import safe
+from ktui.tui.views.detailed_table import DetailedTableView, heading
+from ktui.tui.views.help_page import HelpPage
+from ktui.tui.views.mirror import rows
+from ktui.tui.views.mirror.monitor import MirrorMonitor, PeerReport
+from ktui.tui.views.periodic_reader import PeriodicReader
+from ktui.widgets.lines.lines_panel import LinesPanel
+from ktui.widgets.tables.rows import RowModel, TupleModel
+from ktui.widgets.text.cells import ColumnSpec, Line, TextRun, Tone
 
 if TYPE_CHECKING:
     from textual.widget import Widget
 
-    from ktui._adapters.live.connect import LiveCluster
+    from ktui.adapters.live.connect import LiveCluster
 
 PERIOD_S: Final = 10.0
 RESTS: Final = 5.0

@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import Final
 
-from ktui._adapters.cluster.broker_shares import BrokerShare
-from ktui._adapters.cluster.cordons import is_broker_cordoned
-from ktui._adapters.cluster.model import (
+from ktui.adapters.cluster.broker_shares import BrokerShare
+from ktui.adapters.cluster.cordons import is_broker_cordoned
+from ktui.adapters.cluster.model import (
     Broker,
     BrokerState,
     ClusterSnapshot,
@@ -15,31 +15,31 @@ from ktui._adapters.cluster.model import (
     QuorumReplica,
     broker_location,
 )
-from ktui._adapters.cluster.problems.node_states import NodeCondition, NodeHealth, broker_health, voter_health
-from ktui._adapters.cluster.problems.quorum_replicas import just_failed_voters
-from ktui._adapters.cluster.stale_sizes import brokers_with_stale_sizes
-from ktui._frozen import frozen
-from ktui._tui.actions.page_stack import Location, ScreenName
-from ktui._tui.cells.rate_sparklines import span_label
-from ktui._tui.text.application_rate import split_produce_rate
-from ktui._tui.text.controllers import controller_since, needs_controller_row
-from ktui._tui.text.formats import UNKNOWN, number, rate
-from ktui._tui.text.labels import CONTROLLER_SYMBOL, CORDONED_LABEL, MODE_LABELS, release_label
-from ktui._tui.text.node_states import broker_label, node_label, node_symbol
-from ktui._tui.text.quorum_lag import describe_replica_lag, lagging_voters, majority_status
-from ktui._tui.text.read_failures import missing_value_text
-from ktui._tui.text.sanitise import safe
-from ktui._tui.text.sources import POLLING_FALLBACK_LABEL, describe_metadata_source
-from ktui._tui.text.stale_figures import marked_if_stale
-from ktui._tui.text.unsupported import CONTROLLER_UNSUPPORTED
-from ktui._tui.views.brokers.rows import LOG_DIRECTORIES, is_controller, total_disk_space
-from ktui._tui.views.overview.broker_rates import broker_rate, broker_samples, broker_sparkline
-from ktui._tui.views.overview.facts import OverviewFacts, RowLink
-from ktui._tui.views.overview.topic_panels import spark_width
-from ktui._widgets.charts.sparklines import peak
-from ktui._widgets.panels.panel import Panel, PanelRow
-from ktui._widgets.text.cells import Line, TextRun, Tone
-from ktui._widgets.text.fitting import cell_width, fit, fit_line, text_width
+from ktui.adapters.cluster.problems.node_states import NodeCondition, NodeHealth, broker_health, voter_health
+from ktui.adapters.cluster.problems.quorum_replicas import just_failed_voters
+from ktui.adapters.cluster.stale_sizes import brokers_with_stale_sizes
+from ktui.frozen import frozen
+from ktui.tui.actions.page_stack import Location, ScreenName
+from ktui.tui.cells.rate_sparklines import span_label
+from ktui.tui.text.application_rate import split_produce_rate
+from ktui.tui.text.controllers import controller_since, needs_controller_row
+from ktui.tui.text.formats import UNKNOWN, number, rate
+from ktui.tui.text.labels import CONTROLLER_SYMBOL, CORDONED_LABEL, MODE_LABELS, release_label
+from ktui.tui.text.node_states import broker_label, node_label, node_symbol
+from ktui.tui.text.quorum_lag import describe_replica_lag, lagging_voters, majority_status
+from ktui.tui.text.read_failures import missing_value_text
+from ktui.tui.text.sanitise import safe
+from ktui.tui.text.sources import POLLING_FALLBACK_LABEL, describe_metadata_source
+from ktui.tui.text.stale_figures import marked_if_stale
+from ktui.tui.text.unsupported import CONTROLLER_UNSUPPORTED
+from ktui.tui.views.brokers.rows import LOG_DIRECTORIES, is_controller, total_disk_space
+from ktui.tui.views.overview.broker_rates import broker_rate, broker_samples, broker_sparkline
+from ktui.tui.views.overview.facts import OverviewFacts, RowLink
+from ktui.tui.views.overview.topic_panels import spark_width
+from ktui.widgets.charts.sparklines import peak
+from ktui.widgets.panels.panel import Panel, PanelRow
+from ktui.widgets.text.cells import Line, TextRun, Tone
+from ktui.widgets.text.fitting import cell_width, fit, fit_line, text_width
 
 _NUMBER_WIDTH: Final = 7
 _MIN_DISK_WIDTH: Final = 6

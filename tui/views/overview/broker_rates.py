@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-from ktui._adapters.rates.keys import CLUSTER
-from ktui._adapters.rates.past.model import APPLICATIONS
-from ktui._adapters.rates.snapshot import RatesSnapshot
-from ktui._tui.cells.rate_sparklines import draw, rate_cells
-from ktui._widgets.charts.sparklines import Values
+from ktui.adapters.rates.keys import CLUSTER
+from ktui.adapters.rates.past.model import APPLICATIONS
+from ktui.adapters.rates.snapshot import RatesSnapshot
+from ktui.tui.cells.rate_sparklines import draw, rate_cells
+from ktui.widgets.charts.sparklines import Values
 
 
 def cluster_sparkline(rates: RatesSnapshot, width: int) -> str:

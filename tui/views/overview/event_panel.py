@@ -5,26 +5,26 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Final, NamedTuple
 
-from ktui._adapters.problems.model import ProblemKind
-from ktui._adapters.timeline.milestones import with_milestones
-from ktui._tui.actions.page_stack import Location, ScreenName
-from ktui._tui.console.saved.history import Gap, TimelineWithHistory
-from ktui._tui.text.events import (
+from ktui.adapters.problems.model import ProblemKind
+from ktui.adapters.timeline.milestones import with_milestones
+from ktui.tui.actions.page_stack import Location, ScreenName
+from ktui.tui.console.saved.history import Gap, TimelineWithHistory
+from ktui.tui.text.events import (
     OBSERVED,
     describe_consequences,
     describe_outcome,
     event_group_title,
     event_group_tone,
 )
-from ktui._tui.text.formats import rate
-from ktui._tui.text.names import short_name
-from ktui._tui.text.traffic_changes import describe_change, notable_changes
-from ktui._tui.views.overview.event_rows import MAX_SCANNED_GROUPS, is_ongoing_outage
-from ktui._tui.views.overview.facts import OverviewFacts, RowLink
-from ktui._widgets.panels.panel import Panel, PanelRow
-from ktui._widgets.text.cells import Line, TextRun, Tone
-from ktui._widgets.text.fitting import fit, text_width
-from ktui._widgets.text.names_in_text import shorten_names
+from ktui.tui.text.formats import rate
+from ktui.tui.text.names import short_name
+from ktui.tui.text.traffic_changes import describe_change, notable_changes
+from ktui.tui.views.overview.event_rows import MAX_SCANNED_GROUPS, is_ongoing_outage
+from ktui.tui.views.overview.facts import OverviewFacts, RowLink
+from ktui.widgets.panels.panel import Panel, PanelRow
+from ktui.widgets.text.cells import Line, TextRun, Tone
+from ktui.widgets.text.fitting import fit, text_width
+from ktui.widgets.text.names_in_text import shorten_names
 
 _MAX_TITLE_WIDTH: Final = 26
 _MIN_NAME_WIDTH: Final = 16

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from typing import Final
 
-from ktui._adapters.timeline.event_group import EventGroup
-from ktui._adapters.timeline.milestones import with_milestones
-from ktui._tui.text.events import event_group_tone
-from ktui._tui.views.overview.facts import OverviewFacts
-from ktui._widgets.text.cells import Tone
+from ktui.adapters.timeline.event_group import EventGroup
+from ktui.adapters.timeline.milestones import with_milestones
+from ktui.tui.text.events import event_group_tone
+from ktui.tui.views.overview.facts import OverviewFacts
+from ktui.widgets.text.cells import Tone
 
 MAX_SCANNED_GROUPS: Final = 50
 _PREFERRED_ROWS: Final = 8

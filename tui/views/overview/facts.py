@@ -6,20 +6,20 @@ from collections.abc import Hashable, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import NamedTuple
 
-from ktui._adapters.cluster.model import ClusterSnapshot
-from ktui._adapters.cluster.topics import TopicMap
-from ktui._adapters.groups.snapshot import EMPTY_GROUPS, GroupsSnapshot
-from ktui._adapters.problems.tracker import NOT_CHECKED, ProblemsSnapshot
-from ktui._adapters.rates.busiest import BusyTopic
-from ktui._adapters.rates.snapshot import EMPTY_RATES, RatesSnapshot
-from ktui._adapters.timeline.event_group import EMPTY_TIMELINE, TimelineSnapshot
-from ktui._tui.actions.commands import BY_NAME, key_text
-from ktui._tui.actions.page_stack import Location
-from ktui._tui.lists.impact import NO_IMPACT, PartitionImpact
-from ktui._tui.lists.ordering import NameAndBytes
-from ktui._tui.text.times import TimeFormatter
-from ktui._widgets.charts.area_chart import Points
-from ktui._widgets.charts.sparklines import Glyphs
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.cluster.topics import TopicMap
+from ktui.adapters.groups.snapshot import EMPTY_GROUPS, GroupsSnapshot
+from ktui.adapters.problems.tracker import NOT_CHECKED, ProblemsSnapshot
+from ktui.adapters.rates.busiest import BusyTopic
+from ktui.adapters.rates.snapshot import EMPTY_RATES, RatesSnapshot
+from ktui.adapters.timeline.event_group import EMPTY_TIMELINE, TimelineSnapshot
+from ktui.tui.actions.commands import BY_NAME, key_text
+from ktui.tui.actions.page_stack import Location
+from ktui.tui.lists.impact import NO_IMPACT, PartitionImpact
+from ktui.tui.lists.ordering import NameAndBytes
+from ktui.tui.text.times import TimeFormatter
+from ktui.widgets.charts.area_chart import Points
+from ktui.widgets.charts.sparklines import Glyphs
 
 
 class RowLink(NamedTuple):

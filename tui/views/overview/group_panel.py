@@ -8,24 +8,24 @@ from dataclasses import replace
 from functools import lru_cache
 from typing import Final, NamedTuple
 
-from ktui._adapters.cluster.problems.node_states import count_brokers_up
-from ktui._adapters.cluster.topic_names import OFFSETS_TOPIC
-from ktui._adapters.common.formats import counted
-from ktui._adapters.groups.consumed import as_consumed
-from ktui._adapters.groups.health import has_members
-from ktui._adapters.groups.model import GroupDetail, LagStatus
-from ktui._adapters.groups.snapshot import GroupInterest, GroupsSnapshot
-from ktui._adapters.groups.verdict import group_status
-from ktui._adapters.problems.tracker import ProblemsSnapshot
-from ktui._tui.actions.page_stack import Location, ScreenName
-from ktui._tui.cells.group_attention import (
+from ktui.adapters.cluster.problems.node_states import count_brokers_up
+from ktui.adapters.cluster.topic_names import OFFSETS_TOPIC
+from ktui.adapters.common.formats import counted
+from ktui.adapters.groups.consumed import as_consumed
+from ktui.adapters.groups.health import has_members
+from ktui.adapters.groups.model import GroupDetail, LagStatus
+from ktui.adapters.groups.snapshot import GroupInterest, GroupsSnapshot
+from ktui.adapters.groups.verdict import group_status
+from ktui.adapters.problems.tracker import ProblemsSnapshot
+from ktui.tui.actions.page_stack import Location, ScreenName
+from ktui.tui.cells.group_attention import (
     attention_rank,
     has_just_stopped,
     is_running,
     problem_tones,
     toned_status,
 )
-from ktui._tui.cells.lag_cells import (
+from ktui.tui.cells.lag_cells import (
     CATCHES_UP,
     NO_MEMBERS,
     READING,
@@ -35,14 +35,14 @@ from ktui._tui.cells.lag_cells import (
     status_cell,
     time_lag_cell,
 )
-from ktui._tui.text.formats import UNKNOWN, number, rate
-from ktui._tui.text.internal_topics import no_groups_reason
-from ktui._tui.text.names import short_name
-from ktui._tui.text.unsupported import GROUPS_UNSUPPORTED
-from ktui._tui.views.overview.facts import OverviewFacts, RowLink
-from ktui._widgets.panels.panel import Panel, PanelRow
-from ktui._widgets.text.cells import Align, Line, TextRun, Tone
-from ktui._widgets.text.fitting import fit
+from ktui.tui.text.formats import UNKNOWN, number, rate
+from ktui.tui.text.internal_topics import no_groups_reason
+from ktui.tui.text.names import short_name
+from ktui.tui.text.unsupported import GROUPS_UNSUPPORTED
+from ktui.tui.views.overview.facts import OverviewFacts, RowLink
+from ktui.widgets.panels.panel import Panel, PanelRow
+from ktui.widgets.text.cells import Align, Line, TextRun, Tone
+from ktui.widgets.text.fitting import fit
 
 MAX_POLLED_GROUPS: Final = 50
 """The maximum number of groups whose members and lag are requested. A cluster may have thousands."""

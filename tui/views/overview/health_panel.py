@@ -7,33 +7,33 @@ from itertools import groupby
 from operator import itemgetter
 from typing import Final
 
-from ktui._adapters.cluster.model import Broker
-from ktui._adapters.common.formats import counted
-from ktui._adapters.problems.model import Problem, ProblemImpact, ProblemKind, SuggestedAction
-from ktui._adapters.problems.recovery import recovery_steps
-from ktui._tui.actions.page_stack import Location, ScreenName
-from ktui._tui.cells.loss_lines import loss_lines
-from ktui._tui.problems.all_clear import no_problems_message
-from ktui._tui.problems.descriptions import SEVERITY_SIGN, SEVERITY_TONE, describe_effect, problem_title
-from ktui._tui.problems.fitted_title import fit_problem_title
-from ktui._tui.problems.lines import (
+from ktui.adapters.cluster.model import Broker
+from ktui.adapters.common.formats import counted
+from ktui.adapters.problems.model import Problem, ProblemImpact, ProblemKind, SuggestedAction
+from ktui.adapters.problems.recovery import recovery_steps
+from ktui.tui.actions.page_stack import Location, ScreenName
+from ktui.tui.cells.loss_lines import loss_lines
+from ktui.tui.problems.all_clear import no_problems_message
+from ktui.tui.problems.descriptions import SEVERITY_SIGN, SEVERITY_TONE, describe_effect, problem_title
+from ktui.tui.problems.fitted_title import fit_problem_title
+from ktui.tui.problems.lines import (
     impact_lines,
     next_step_line,
     problem_summary_lines,
     recovery_list_line,
     short_effect,
 )
-from ktui._tui.problems.locations import problem_location
-from ktui._tui.problems.stopped_groups import stopped_groups_notice
-from ktui._tui.problems.verdict import headline
-from ktui._tui.text.formats import age
-from ktui._tui.text.verdict import OK_SYMBOL
-from ktui._tui.views.brokers.rows import address_and_rack, describe_broker_outage
-from ktui._tui.views.overview.facts import OverviewFacts, RowLink
-from ktui._widgets.panels.panel import Panel, PanelRow
-from ktui._widgets.text.cells import Line, TextRun, Tone
-from ktui._widgets.text.fitting import ELLIPSIS, text_width
-from ktui._widgets.text.names_in_text import shorten_names
+from ktui.tui.problems.locations import problem_location
+from ktui.tui.problems.stopped_groups import stopped_groups_notice
+from ktui.tui.problems.verdict import headline
+from ktui.tui.text.formats import age
+from ktui.tui.text.verdict import OK_SYMBOL
+from ktui.tui.views.brokers.rows import address_and_rack, describe_broker_outage
+from ktui.tui.views.overview.facts import OverviewFacts, RowLink
+from ktui.widgets.panels.panel import Panel, PanelRow
+from ktui.widgets.text.cells import Line, TextRun, Tone
+from ktui.widgets.text.fitting import ELLIPSIS, text_width
+from ktui.widgets.text.names_in_text import shorten_names
 
 MAX_OTHER_PROBLEMS: Final = 4
 """The maximum number of lines for problems other than the worst."""

@@ -12,23 +12,23 @@ from typing import Final
 
 from textual.geometry import Region, Size
 
-from ktui._adapters.cluster.problems.node_states import count_brokers_up
-from ktui._tui.actions.page_stack import ScreenName
-from ktui._tui.problems.descriptions import problem_title
-from ktui._tui.problems.election_advice import due_election, election_advice
-from ktui._tui.text.controllers import needs_controller_row
-from ktui._tui.views.overview.broker_panel import broker_panel, preferred_broker_rows
-from ktui._tui.views.overview.event_panel import event_panel
-from ktui._tui.views.overview.event_rows import essential_event_rows, preferred_event_rows
-from ktui._tui.views.overview.facts import OverviewFacts, RowLink
-from ktui._tui.views.overview.group_panel import folded_group_rows, group_panel
-from ktui._tui.views.overview.health_panel import essential_row_count, health_panel
-from ktui._tui.views.overview.heights import Area, Claim, divide_height
-from ktui._tui.views.overview.topic_lists import TopicLists, topic_lists
-from ktui._tui.views.overview.topic_panels import busiest_panel, changed_panel
-from ktui._tui.views.overview.traffic import chart_panel, largest_topics_panel
-from ktui._widgets.panels.panel import Panel, PlacedPanel, inner_width
-from ktui._widgets.text.cells import plain
+from ktui.adapters.cluster.problems.node_states import count_brokers_up
+from ktui.tui.actions.page_stack import ScreenName
+from ktui.tui.problems.descriptions import problem_title
+from ktui.tui.problems.election_advice import due_election, election_advice
+from ktui.tui.text.controllers import needs_controller_row
+from ktui.tui.views.overview.broker_panel import broker_panel, preferred_broker_rows
+from ktui.tui.views.overview.event_panel import event_panel
+from ktui.tui.views.overview.event_rows import essential_event_rows, preferred_event_rows
+from ktui.tui.views.overview.facts import OverviewFacts, RowLink
+from ktui.tui.views.overview.group_panel import folded_group_rows, group_panel
+from ktui.tui.views.overview.health_panel import essential_row_count, health_panel
+from ktui.tui.views.overview.heights import Area, Claim, divide_height
+from ktui.tui.views.overview.topic_lists import TopicLists, topic_lists
+from ktui.tui.views.overview.topic_panels import busiest_panel, changed_panel
+from ktui.tui.views.overview.traffic import chart_panel, largest_topics_panel
+from ktui.widgets.panels.panel import Panel, PlacedPanel, inner_width
+from ktui.widgets.text.cells import plain
 
 BOXED_MIN_WIDTH: Final = 100
 """The terminal width from which panels are drawn side by side in boxes."""

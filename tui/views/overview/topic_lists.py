@@ -5,13 +5,13 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Final
 
-from ktui._adapters.rates.changes import Changes
-from ktui._adapters.timeline.kinds import EventKind
-from ktui._frozen import frozen
-from ktui._lower_bound import LowerBound
-from ktui._tui.lists.offline_traffic import find_interrupted_topics
-from ktui._tui.text.traffic_changes import leading_changes, marked_changes
-from ktui._tui.views.overview.facts import OverviewFacts
+from ktui.adapters.rates.changes import Changes
+from ktui.adapters.timeline.kinds import EventKind
+from ktui.frozen import frozen
+from ktui.lower_bound import LowerBound
+from ktui.tui.lists.offline_traffic import find_interrupted_topics
+from ktui.tui.text.traffic_changes import leading_changes, marked_changes
+from ktui.tui.views.overview.facts import OverviewFacts
 
 _FAILURES: Final = (EventKind.BROKER_LEFT, EventKind.BROKER_FENCED, EventKind.BROKER_RESTARTED)
 _NOTICED_WITHIN_S: Final = 30

@@ -5,18 +5,18 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Final
 
-from ktui._tui.actions.page_stack import Location, ScreenName
-from ktui._tui.cells.rate_sparklines import span_label, sparkline
-from ktui._tui.cells.rates import shared_scale_max
-from ktui._tui.text.formats import rate
-from ktui._tui.text.names import short_name
-from ktui._tui.text.times import TimeFormatter
-from ktui._tui.text.traffic_changes import MARK_WIDTH, SHORT_MARK_WIDTH, change_mark
-from ktui._tui.views.overview.facts import OverviewFacts, RowLink
-from ktui._tui.views.overview.topic_lists import TopicLists
-from ktui._widgets.panels.panel import Panel, PanelRow
-from ktui._widgets.text.cells import Line, TextRun, Tone
-from ktui._widgets.text.fitting import fit
+from ktui.tui.actions.page_stack import Location, ScreenName
+from ktui.tui.cells.rate_sparklines import span_label, sparkline
+from ktui.tui.cells.rates import shared_scale_max
+from ktui.tui.text.formats import rate
+from ktui.tui.text.names import short_name
+from ktui.tui.text.times import TimeFormatter
+from ktui.tui.text.traffic_changes import MARK_WIDTH, SHORT_MARK_WIDTH, change_mark
+from ktui.tui.views.overview.facts import OverviewFacts, RowLink
+from ktui.tui.views.overview.topic_lists import TopicLists
+from ktui.widgets.panels.panel import Panel, PanelRow
+from ktui.widgets.text.cells import Line, TextRun, Tone
+from ktui.widgets.text.fitting import fit
 
 _RATE_WIDTH: Final = 7
 _MIN_NAME_WIDTH: Final = 24

@@ -5,38 +5,38 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Final
 
-from ktui._adapters.cluster.stale_sizes import brokers_with_stale_sizes, has_stale_size
-from ktui._adapters.common.formats import and_more, format_throughput
-from ktui._adapters.rates.activity import ActivityChange
-from ktui._adapters.rates.changes import SHOWN_S, STOP_SHOWN_S
-from ktui._adapters.rates.keys import CLUSTER
-from ktui._adapters.rates.past.model import APPLICATIONS
-from ktui._adapters.rates.snapshot import EMPTY_RATES, RatesSnapshot
-from ktui._lower_bound import LowerBound
-from ktui._past_rate import PastEstimate, PastRate
-from ktui._tui.actions.page_stack import Location, ScreenName
-from ktui._tui.cells.byte_rates import format_byte_rate
-from ktui._tui.cells.rates import SparkWidths, sparkline_samples
-from ktui._tui.text.application_rate import application_history, split_produce_rate
-from ktui._tui.text.chart_marks import timeline_markers
-from ktui._tui.text.formats import rate, size_with_unit, spaced_rate
-from ktui._tui.text.names import short_name
-from ktui._tui.text.past_traffic import backfilled_history
-from ktui._tui.text.sanitise import safe
-from ktui._tui.text.traffic_changes import (
+from ktui.adapters.cluster.stale_sizes import brokers_with_stale_sizes, has_stale_size
+from ktui.adapters.common.formats import and_more, format_throughput
+from ktui.adapters.rates.activity import ActivityChange
+from ktui.adapters.rates.changes import SHOWN_S, STOP_SHOWN_S
+from ktui.adapters.rates.keys import CLUSTER
+from ktui.adapters.rates.past.model import APPLICATIONS
+from ktui.adapters.rates.snapshot import EMPTY_RATES, RatesSnapshot
+from ktui.lower_bound import LowerBound
+from ktui.past_rate import PastEstimate, PastRate
+from ktui.tui.actions.page_stack import Location, ScreenName
+from ktui.tui.cells.byte_rates import format_byte_rate
+from ktui.tui.cells.rates import SparkWidths, sparkline_samples
+from ktui.tui.text.application_rate import application_history, split_produce_rate
+from ktui.tui.text.chart_marks import timeline_markers
+from ktui.tui.text.formats import rate, size_with_unit, spaced_rate
+from ktui.tui.text.names import short_name
+from ktui.tui.text.past_traffic import backfilled_history
+from ktui.tui.text.sanitise import safe
+from ktui.tui.text.traffic_changes import (
     leading_changes,
 )
-from ktui._tui.views.overview.broker_rates import cluster_sparkline
-from ktui._tui.views.overview.facts import OverviewFacts, RowLink
-from ktui._tui.views.overview.topic_panels import spark_width
-from ktui._tui.views.small_charts import chart_gap_s, chart_span_s
-from ktui._widgets.charts.area_chart import AreaData, Points, area_chart
-from ktui._widgets.charts.chart_axes import short_number
-from ktui._widgets.charts.marks import ChartEvent
-from ktui._widgets.charts.sparklines import colour_sparkline
-from ktui._widgets.panels.panel import Panel, PanelRow
-from ktui._widgets.text.cells import Align, Line, TextRun, Tone
-from ktui._widgets.text.fitting import cell_width, fit, text_width
+from ktui.tui.views.overview.broker_rates import cluster_sparkline
+from ktui.tui.views.overview.facts import OverviewFacts, RowLink
+from ktui.tui.views.overview.topic_panels import spark_width
+from ktui.tui.views.small_charts import chart_gap_s, chart_span_s
+from ktui.widgets.charts.area_chart import AreaData, Points, area_chart
+from ktui.widgets.charts.chart_axes import short_number
+from ktui.widgets.charts.marks import ChartEvent
+from ktui.widgets.charts.sparklines import colour_sparkline
+from ktui.widgets.panels.panel import Panel, PanelRow
+from ktui.widgets.text.cells import Align, Line, TextRun, Tone
+from ktui.widgets.text.fitting import cell_width, fit, text_width
 
 CLUSTER_SPARK_WIDTHS: Final = SparkWidths(15, 30, 60)
 _VISIBLE_SHARE: Final = 0.1

@@ -8,36 +8,36 @@ from typing import ClassVar, Final
 from textual import on
 from textual.widget import Widget
 
-from ktui._adapters.cluster.model import DiskSizes, ReadFailure
-from ktui._adapters.common.steps import Steps
-from ktui._adapters.groups.snapshot import GroupInterest
-from ktui._adapters.problems.model import ProblemKind
-from ktui._adapters.rates.busiest import BusyTopic, busiest_topics, unmeasured_topics
-from ktui._tui.actions.page_stack import Location, ScreenName
-from ktui._tui.actions.resource_types import resource_at, troubleshooting_commands
-from ktui._tui.actions.selection import Selection
-from ktui._tui.console.state import ConsoleState
-from ktui._tui.lists.impact import NO_IMPACT, ImpactScanner, PartitionImpact
-from ktui._tui.lists.ordering import NameAndBytes, largest_topics
-from ktui._tui.lists.rebuild import IncrementalRebuilder
-from ktui._tui.lists.steady_order import SteadyOrder
-from ktui._tui.problems.descriptions import next_step
-from ktui._tui.problems.locations import problem_location
-from ktui._tui.resources.partitions import offline_commands
-from ktui._tui.subject import NO_SUBJECT, Kind, Ref, Subject, subject_of
-from ktui._tui.text.read_failures import group_by_cause, is_zookeeper_outage
-from ktui._tui.text.sanitise import safe
-from ktui._tui.views.help_page import HelpPage
-from ktui._tui.views.messages import Navigate
-from ktui._tui.views.overview.facts import OverviewFacts, RowLink, is_internal
-from ktui._tui.views.overview.group_panel import groups_to_poll
-from ktui._tui.views.overview.health_panel import MAX_OTHER_PROBLEMS
-from ktui._tui.views.overview.layout import lay_out_panels
-from ktui._tui.views.overview.traffic import message_rate_history
-from ktui._tui.views.view import View
-from ktui._widgets.charts.area_chart import Points
-from ktui._widgets.panels.board import PanelBoard
-from ktui._widgets.text.cells import Line, plain
+from ktui.adapters.cluster.model import DiskSizes, ReadFailure
+from ktui.adapters.common.steps import Steps
+from ktui.adapters.groups.snapshot import GroupInterest
+from ktui.adapters.problems.model import ProblemKind
+from ktui.adapters.rates.busiest import BusyTopic, busiest_topics, unmeasured_topics
+from ktui.tui.actions.page_stack import Location, ScreenName
+from ktui.tui.actions.resource_types import resource_at, troubleshooting_commands
+from ktui.tui.actions.selection import Selection
+from ktui.tui.console.state import ConsoleState
+from ktui.tui.lists.impact import NO_IMPACT, ImpactScanner, PartitionImpact
+from ktui.tui.lists.ordering import NameAndBytes, largest_topics
+from ktui.tui.lists.rebuild import IncrementalRebuilder
+from ktui.tui.lists.steady_order import SteadyOrder
+from ktui.tui.problems.descriptions import next_step
+from ktui.tui.problems.locations import problem_location
+from ktui.tui.resources.partitions import offline_commands
+from ktui.tui.subject import NO_SUBJECT, Kind, Ref, Subject, subject_of
+from ktui.tui.text.read_failures import group_by_cause, is_zookeeper_outage
+from ktui.tui.text.sanitise import safe
+from ktui.tui.views.help_page import HelpPage
+from ktui.tui.views.messages import Navigate
+from ktui.tui.views.overview.facts import OverviewFacts, RowLink, is_internal
+from ktui.tui.views.overview.group_panel import groups_to_poll
+from ktui.tui.views.overview.health_panel import MAX_OTHER_PROBLEMS
+from ktui.tui.views.overview.layout import lay_out_panels
+from ktui.tui.views.overview.traffic import message_rate_history
+from ktui.tui.views.view import View
+from ktui.widgets.charts.area_chart import Points
+from ktui.widgets.panels.board import PanelBoard
+from ktui.widgets.text.cells import Line, plain
 
 _PAGES: Final = (ScreenName.TOPIC, ScreenName.BROKER, ScreenName.GROUP, ScreenName.CONNECTOR)
 DEFAULT_LIMIT: Final = 5

@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable
 from typing import Final
 
-from ktui._adapters.client.types import TopicPartition
-from ktui._adapters.cluster.partitions import partition_at
-from ktui._adapters.cluster.topics import Topic, TopicMap
-from ktui._tui.cells.partition_cells import ChangedPart, RecentChanges, changed_parts
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.cluster.partitions import partition_at
+from ktui.adapters.cluster.topics import Topic, TopicMap
+from ktui.tui.cells.partition_cells import ChangedPart, RecentChanges, changed_parts
 
 HIGHLIGHT_S: Final = 2.0
 

@@ -6,31 +6,31 @@ import asyncio
 from functools import partial
 from typing import TYPE_CHECKING, Any
 
-from ktui._adapters.changes.change import Change
-from ktui._adapters.changes.operations.elect_leaders import ElectLeaders
-from ktui._adapters.changes.operations.reassign import Reassign, ReassignOperation
-from ktui._adapters.changes.reassignments.partition_selection import electable_partitions
-from ktui._adapters.changes.reassignments.request import DRAIN_BROKER_LABEL, ReassignmentRequest
-from ktui._adapters.cluster.model import BrokerState, ClusterSnapshot
-from ktui._adapters.cluster.problems.notes import safe_replication_factor
-from ktui._adapters.common.formats import counted
-from ktui._adapters.placement.model import PlacementPlan
-from ktui._adapters.problems.model import ProblemKind
-from ktui._tui.actions.page_stack import Location, ScreenName
-from ktui._tui.actions.selection import Selection, group_by_topic
-from ktui._tui.console.feed_calls import run_on_feed
-from ktui._tui.console.state import ConsoleState
-from ktui._tui.dialogs.change_dialog import ChangeDialog
-from ktui._tui.dialogs.host import DialogHost, show_change
-from ktui._tui.dialogs.opening import show_change_form
-from ktui._tui.resources.brokers import SelectedBroker
-from ktui._tui.text.formats import size
-from ktui._tui.text.sanitise import safe
-from ktui._tui.views.balance.dialog import BatchedRunDialog
-from ktui._tui.views.messages import Navigate
+from ktui.adapters.changes.change import Change
+from ktui.adapters.changes.operations.elect_leaders import ElectLeaders
+from ktui.adapters.changes.operations.reassign import Reassign, ReassignOperation
+from ktui.adapters.changes.reassignments.partition_selection import electable_partitions
+from ktui.adapters.changes.reassignments.request import DRAIN_BROKER_LABEL, ReassignmentRequest
+from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
+from ktui.adapters.cluster.problems.notes import safe_replication_factor
+from ktui.adapters.common.formats import counted
+from ktui.adapters.placement.model import PlacementPlan
+from ktui.adapters.problems.model import ProblemKind
+from ktui.tui.actions.page_stack import Location, ScreenName
+from ktui.tui.actions.selection import Selection, group_by_topic
+from ktui.tui.console.feed_calls import run_on_feed
+from ktui.tui.console.state import ConsoleState
+from ktui.tui.dialogs.change_dialog import ChangeDialog
+from ktui.tui.dialogs.host import DialogHost, show_change
+from ktui.tui.dialogs.opening import show_change_form
+from ktui.tui.resources.brokers import SelectedBroker
+from ktui.tui.text.formats import size
+from ktui.tui.text.sanitise import safe
+from ktui.tui.views.balance.dialog import BatchedRunDialog
+from ktui.tui.views.messages import Navigate
 
 if TYPE_CHECKING:
-    from ktui._adapters.live.connect import LiveCluster
+    from ktui.adapters.live.connect import LiveCluster
 
 
 async def elect(app: DialogHost, chosen: Selection) -> None:

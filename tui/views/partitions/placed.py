@@ -4,20 +4,20 @@ from __future__ import annotations
 
 from collections.abc import Hashable, Iterable
 
-from ktui._adapters.cluster.partitions import Column, column
-from ktui._adapters.cluster.replica_sets import lookup_replicas
-from ktui._adapters.cluster.topics import Topic
-from ktui._adapters.common.formats import counted
-from ktui._tui.actions.page_stack import Location
-from ktui._tui.console.state import ConsoleState
-from ktui._tui.lists.selection import PartitionSelector
-from ktui._tui.subject import Kind, Subject
-from ktui._tui.text.formats import ids
-from ktui._tui.text.sanitise import safe
-from ktui._tui.views.help_page import HEALTH, LEADER, REPLICAS, HelpPage
-from ktui._tui.views.page_tab import PageTabView
-from ktui._tui.views.partitions.view import PartitionTableView
-from ktui._widgets.text.cells import Line, TextRun, Tone
+from ktui.adapters.cluster.partitions import Column, column
+from ktui.adapters.cluster.replica_sets import lookup_replicas
+from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.common.formats import counted
+from ktui.tui.actions.page_stack import Location
+from ktui.tui.console.state import ConsoleState
+from ktui.tui.lists.selection import PartitionSelector
+from ktui.tui.subject import Kind, Subject
+from ktui.tui.text.formats import ids
+from ktui.tui.text.sanitise import safe
+from ktui.tui.views.help_page import HEALTH, LEADER, REPLICAS, HelpPage
+from ktui.tui.views.page_tab import PageTabView
+from ktui.tui.views.partitions.view import PartitionTableView
+from ktui.widgets.text.cells import Line, TextRun, Tone
 
 
 class PlacedPartitionsView(PageTabView, PartitionTableView):

@@ -6,14 +6,14 @@ from collections.abc import Collection, Hashable
 from dataclasses import field, replace
 from typing import Final
 
-from ktui._adapters.cluster.model import DiskSizes
-from ktui._adapters.cluster.partitions import Partition, partition_at
-from ktui._adapters.cluster.topics import Topic
-from ktui._frozen import frozen
-from ktui._tui.cells import rates
-from ktui._tui.cells.at_risk import muted
-from ktui._tui.cells.names import listed_topic_names
-from ktui._tui.cells.partition_cells import (
+from ktui.adapters.cluster.model import DiskSizes
+from ktui.adapters.cluster.partitions import Partition, partition_at
+from ktui.adapters.cluster.topics import Topic
+from ktui.frozen import frozen
+from ktui.tui.cells import rates
+from ktui.tui.cells.at_risk import muted
+from ktui.tui.cells.names import listed_topic_names
+from ktui.tui.cells.partition_cells import (
     BrokerStates,
     RecentChanges,
     epoch_cell,
@@ -22,16 +22,16 @@ from ktui._tui.cells.partition_cells import (
     min_isr_cell,
     replicas_cell,
 )
-from ktui._tui.cells.rates import RateRenderer
-from ktui._tui.cells.values import size_cell
-from ktui._tui.lists.selection import PartitionIndex
-from ktui._tui.text.partition_states import partition_state_text
-from ktui._tui.text.sanitise import safe
-from ktui._tui.text.stale_figures import marked_if_stale
-from ktui._widgets.tables.names import NamedRows, NameParts
-from ktui._widgets.tables.reused_rows import ReusableRows
-from ktui._widgets.tables.rows import Row, cells_in_order
-from ktui._widgets.text.cells import Align, Cell, ColumnSpec, TextRun, Tone, as_line
+from ktui.tui.cells.rates import RateRenderer
+from ktui.tui.cells.values import size_cell
+from ktui.tui.lists.selection import PartitionIndex
+from ktui.tui.text.partition_states import partition_state_text
+from ktui.tui.text.sanitise import safe
+from ktui.tui.text.stale_figures import marked_if_stale
+from ktui.widgets.tables.names import NamedRows, NameParts
+from ktui.widgets.tables.reused_rows import ReusableRows
+from ktui.widgets.tables.rows import Row, cells_in_order
+from ktui.widgets.text.cells import Align, Cell, ColumnSpec, TextRun, Tone, as_line
 
 SIZE: Final = "size"
 

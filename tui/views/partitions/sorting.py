@@ -6,20 +6,20 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from functools import lru_cache
 from typing import Final
 
-from ktui._adapters.client.types import TopicPartition
-from ktui._adapters.cluster.model import DiskSizes
-from ktui._adapters.cluster.partitions import Column, column
-from ktui._adapters.cluster.replica_sets import lookup_replicas
-from ktui._adapters.cluster.topics import Topic, TopicMap
-from ktui._adapters.common.steps import ITEMS_PER_STEP, Steps
-from ktui._adapters.rates.snapshot import RatesSnapshot
-from ktui._tui.cells.names import listed_topic_names
-from ktui._tui.cells.rates import RATE
-from ktui._tui.lists.ordering import LIMIT, KeyOrder, smallest_entries
-from ktui._tui.lists.partition_health import out_of_sync_counts, severity_ranks
-from ktui._tui.lists.selection import AllPartitions, PartitionIndex, SelectedPartitions
-from ktui._tui.views.partitions.rows import SIZE
-from ktui._widgets.tables.names import NameParts
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.cluster.model import DiskSizes
+from ktui.adapters.cluster.partitions import Column, column
+from ktui.adapters.cluster.replica_sets import lookup_replicas
+from ktui.adapters.cluster.topics import Topic, TopicMap
+from ktui.adapters.common.steps import ITEMS_PER_STEP, Steps
+from ktui.adapters.rates.snapshot import RatesSnapshot
+from ktui.tui.cells.names import listed_topic_names
+from ktui.tui.cells.rates import RATE
+from ktui.tui.lists.ordering import LIMIT, KeyOrder, smallest_entries
+from ktui.tui.lists.partition_health import out_of_sync_counts, severity_ranks
+from ktui.tui.lists.selection import AllPartitions, PartitionIndex, SelectedPartitions
+from ktui.tui.views.partitions.rows import SIZE
+from ktui.widgets.tables.names import NameParts
 
 PartitionSortKey = Callable[[Topic], Sequence[int]]
 OrderEntry = tuple[int, str, int]

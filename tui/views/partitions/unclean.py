@@ -6,22 +6,22 @@ from dataclasses import replace
 from functools import partial
 from typing import TYPE_CHECKING
 
-from ktui._adapters.changes.change import Change
-from ktui._adapters.changes.operations.elect_unclean import (
+from ktui.adapters.changes.change import Change
+from ktui.adapters.changes.operations.elect_unclean import (
     ElectUnclean,
     ElectUncleanOperation,
     offline_topics,
 )
-from ktui._adapters.common.formats import counted
-from ktui._tui.actions.selection import Selection
-from ktui._tui.console.feed_calls import run_on_feed
-from ktui._tui.dialogs.host import DialogHost, show_change
-from ktui._tui.dialogs.opening import show_change_form
-from ktui._tui.resources.brokers import SelectedBroker
-from ktui._tui.text.sanitise import safe
+from ktui.adapters.common.formats import counted
+from ktui.tui.actions.selection import Selection
+from ktui.tui.console.feed_calls import run_on_feed
+from ktui.tui.dialogs.host import DialogHost, show_change
+from ktui.tui.dialogs.opening import show_change_form
+from ktui.tui.resources.brokers import SelectedBroker
+from ktui.tui.text.sanitise import safe
 
 if TYPE_CHECKING:
-    from ktui._adapters.live.connect import LiveCluster
+    from ktui.adapters.live.connect import LiveCluster
 
 
 async def elect(app: DialogHost, chosen: Selection) -> None:

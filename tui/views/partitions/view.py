@@ -9,46 +9,46 @@ from typing import ClassVar, Final
 
 from textual import on
 
-from ktui._adapters.cluster.cordons import is_broker_cordoned
-from ktui._adapters.cluster.model import BrokerState
-from ktui._adapters.cluster.partition_states import are_all_ok, lasting_stalls
-from ktui._adapters.cluster.stale_sizes import brokers_with_stale_sizes
-from ktui._adapters.cluster.topics import Topic, TopicMap
-from ktui._adapters.common.formats import counted
-from ktui._adapters.common.steps import Steps
-from ktui._tui.actions.page_stack import Location, ScreenName
-from ktui._tui.actions.selection import Selection, group_by_topic
-from ktui._tui.cells.at_risk import is_outage
-from ktui._tui.cells.partition_cells import BrokerStates
-from ktui._tui.cells.rate_sparklines import with_span
-from ktui._tui.cells.rates import OF_PARTITIONS, RATE
-from ktui._tui.console.state import ConsoleState
-from ktui._tui.lists import partition_filters
-from ktui._tui.lists.cached_order import CachedOrder
-from ktui._tui.lists.ordering import LIMIT
-from ktui._tui.lists.partition_filters import BrokerPartitionFilter
-from ktui._tui.lists.partition_name import named_partition
-from ktui._tui.lists.selection import (
+from ktui.adapters.cluster.cordons import is_broker_cordoned
+from ktui.adapters.cluster.model import BrokerState
+from ktui.adapters.cluster.partition_states import are_all_ok, lasting_stalls
+from ktui.adapters.cluster.stale_sizes import brokers_with_stale_sizes
+from ktui.adapters.cluster.topics import Topic, TopicMap
+from ktui.adapters.common.formats import counted
+from ktui.adapters.common.steps import Steps
+from ktui.tui.actions.page_stack import Location, ScreenName
+from ktui.tui.actions.selection import Selection, group_by_topic
+from ktui.tui.cells.at_risk import is_outage
+from ktui.tui.cells.partition_cells import BrokerStates
+from ktui.tui.cells.rate_sparklines import with_span
+from ktui.tui.cells.rates import OF_PARTITIONS, RATE
+from ktui.tui.console.state import ConsoleState
+from ktui.tui.lists import partition_filters
+from ktui.tui.lists.cached_order import CachedOrder
+from ktui.tui.lists.ordering import LIMIT
+from ktui.tui.lists.partition_filters import BrokerPartitionFilter
+from ktui.tui.lists.partition_name import named_partition
+from ktui.tui.lists.selection import (
     AllPartitions,
     PartitionIndex,
     PartitionSelector,
     SelectedPartitions,
     TopicSelector,
 )
-from ktui._tui.lists.state_names import NON_PREFERRED_STATE
-from ktui._tui.lists.worst_first import WorstFirst
-from ktui._tui.resources.brokers import SelectedBroker
-from ktui._tui.subject import Kind, Subject, partition_subject
-from ktui._tui.text.formats import number
-from ktui._tui.text.verdict import NO_TOPICS
-from ktui._tui.views.brokers import rows as brokers
-from ktui._tui.views.help_page import HEALTH, LEADER, REPLICAS, HelpPage
-from ktui._tui.views.messages import Navigate
-from ktui._tui.views.page_tab import PageTabView
-from ktui._tui.views.partitions import rows as partitions
-from ktui._tui.views.partitions.change_marks import ChangeMarks
-from ktui._tui.views.partitions.rows import SIZE
-from ktui._tui.views.partitions.sorting import (
+from ktui.tui.lists.state_names import NON_PREFERRED_STATE
+from ktui.tui.lists.worst_first import WorstFirst
+from ktui.tui.resources.brokers import SelectedBroker
+from ktui.tui.subject import Kind, Subject, partition_subject
+from ktui.tui.text.formats import number
+from ktui.tui.text.verdict import NO_TOPICS
+from ktui.tui.views.brokers import rows as brokers
+from ktui.tui.views.help_page import HEALTH, LEADER, REPLICAS, HelpPage
+from ktui.tui.views.messages import Navigate
+from ktui.tui.views.page_tab import PageTabView
+from ktui.tui.views.partitions import rows as partitions
+from ktui.tui.views.partitions.change_marks import ChangeMarks
+from ktui.tui.views.partitions.rows import SIZE
+from ktui.tui.views.partitions.sorting import (
     GREATEST_FIRST,
     OrderedPartitions,
     PartitionSortKey,
@@ -56,12 +56,12 @@ from ktui._tui.views.partitions.sorting import (
     size_sort_key,
     sort_partitions,
 )
-from ktui._tui.views.table_view import TableView
-from ktui._widgets.tables.big_table import BigTable
-from ktui._widgets.tables.columns import GAP
-from ktui._widgets.tables.rows import RowModel
-from ktui._widgets.tables.table_lines import GUTTER
-from ktui._widgets.text.cells import ColumnSpec, Line, TextRun, Tone, line
+from ktui.tui.views.table_view import TableView
+from ktui.widgets.tables.big_table import BigTable
+from ktui.widgets.tables.columns import GAP
+from ktui.widgets.tables.rows import RowModel
+from ktui.widgets.tables.table_lines import GUTTER
+from ktui.widgets.text.cells import ColumnSpec, Line, TextRun, Tone, line
 
 _BROKER_FILTERS: Final = {
     "leaders-only": BrokerPartitionFilter.LEADERS,

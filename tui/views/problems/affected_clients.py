@@ -5,21 +5,21 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import Final
 
-from ktui._adapters.cluster.topic_names import OFFSETS_TOPIC, TRANSACTION_TOPIC
-from ktui._adapters.common.formats import counted
-from ktui._adapters.connectors.model import CONNECT_NOT_CONFIGURED, SINK, ConnectorsSnapshot
-from ktui._adapters.groups.model import GroupDetail, GroupPartition, LagStatus
-from ktui._adapters.groups.snapshot import EMPTY_GROUPS, GroupsSnapshot
-from ktui._adapters.problems.model import Problem, ProblemKind
-from ktui._frozen import frozen
-from ktui._tui.lists.impact import ImpactLevel, PartitionImpact
-from ktui._tui.problems.descriptions import join_with_conjunction
-from ktui._tui.text.formats import age, number
-from ktui._tui.text.names import short_name
-from ktui._tui.text.sanitise import safe
-from ktui._tui.views.topics.consumers import UNKNOWN_CONSUMERS, ConsumerIndex
-from ktui._widgets.text.cells import Line, TextRun, Tone
-from ktui._widgets.text.fitting import cut_start
+from ktui.adapters.cluster.topic_names import OFFSETS_TOPIC, TRANSACTION_TOPIC
+from ktui.adapters.common.formats import counted
+from ktui.adapters.connectors.model import CONNECT_NOT_CONFIGURED, SINK, ConnectorsSnapshot
+from ktui.adapters.groups.model import GroupDetail, GroupPartition, LagStatus
+from ktui.adapters.groups.snapshot import EMPTY_GROUPS, GroupsSnapshot
+from ktui.adapters.problems.model import Problem, ProblemKind
+from ktui.frozen import frozen
+from ktui.tui.lists.impact import ImpactLevel, PartitionImpact
+from ktui.tui.problems.descriptions import join_with_conjunction
+from ktui.tui.text.formats import age, number
+from ktui.tui.text.names import short_name
+from ktui.tui.text.sanitise import safe
+from ktui.tui.views.topics.consumers import UNKNOWN_CONSUMERS, ConsumerIndex
+from ktui.widgets.text.cells import Line, TextRun, Tone
+from ktui.widgets.text.fitting import cut_start
 
 LABEL: Final = "Affects  "
 MAX_NAMES: Final = 4

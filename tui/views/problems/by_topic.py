@@ -6,32 +6,32 @@ from collections.abc import Hashable
 from dataclasses import field
 from typing import Final
 
-from ktui._adapters.cluster.partition_states import (
+from ktui.adapters.cluster.partition_states import (
     State,
     has_problem,
     partition_state,
     problem_partitions,
     summarize_topic,
 )
-from ktui._adapters.cluster.partitions import partition_at
-from ktui._adapters.cluster.problems.stalls import Stalls
-from ktui._adapters.cluster.topics import Topic, TopicMap
-from ktui._adapters.common.steps import Steps
-from ktui._adapters.rates.snapshot import EMPTY_RATES, RatesSnapshot
-from ktui._frozen import frozen
-from ktui._tui.cells.derived_table import MainTable, exported_in_order, with_cells, with_value
-from ktui._tui.cells.names import topic_names
-from ktui._tui.cells.partition_cells import BrokerStates, describe_impact
-from ktui._tui.cells.rates import RateRenderer
-from ktui._tui.lists.selection import TopicSelector
-from ktui._tui.lists.topic_order import OrderedTopics, health_sort_key, sort_topics
-from ktui._tui.text.formats import number
-from ktui._tui.text.partition_states import STATE_TEXTS
-from ktui._tui.views.topics import rows as topic_table
-from ktui._tui.views.topics.consumers import UNKNOWN_CONSUMERS, ConsumerIndex
-from ktui._widgets.tables.names import NamedRows, NameParts
-from ktui._widgets.tables.rows import Row
-from ktui._widgets.text.cells import Align, Cell, ColumnSpec, TextRun
+from ktui.adapters.cluster.partitions import partition_at
+from ktui.adapters.cluster.problems.stalls import Stalls
+from ktui.adapters.cluster.topics import Topic, TopicMap
+from ktui.adapters.common.steps import Steps
+from ktui.adapters.rates.snapshot import EMPTY_RATES, RatesSnapshot
+from ktui.frozen import frozen
+from ktui.tui.cells.derived_table import MainTable, exported_in_order, with_cells, with_value
+from ktui.tui.cells.names import topic_names
+from ktui.tui.cells.partition_cells import BrokerStates, describe_impact
+from ktui.tui.cells.rates import RateRenderer
+from ktui.tui.lists.selection import TopicSelector
+from ktui.tui.lists.topic_order import OrderedTopics, health_sort_key, sort_topics
+from ktui.tui.text.formats import number
+from ktui.tui.text.partition_states import STATE_TEXTS
+from ktui.tui.views.topics import rows as topic_table
+from ktui.tui.views.topics.consumers import UNKNOWN_CONSUMERS, ConsumerIndex
+from ktui.widgets.tables.names import NamedRows, NameParts
+from ktui.widgets.tables.rows import Row
+from ktui.widgets.text.cells import Align, Cell, ColumnSpec, TextRun
 
 _MAIN: Final = MainTable(topic_table.columns(spark_width=0))
 COLUMNS: Final = exported_in_order(

@@ -5,24 +5,24 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import Final
 
-from ktui._adapters.cluster.leaderless import has_electable_replica
-from ktui._adapters.cluster.misreported_brokers import brokers_without_listener, hung_brokers
-from ktui._adapters.cluster.model import BrokerState, ClusterSnapshot
-from ktui._adapters.common.formats import counted
-from ktui._adapters.problems.model import Problem, ProblemKind
-from ktui._adapters.problems.tracker import ProblemsSnapshot
-from ktui._tui.cells.loss_lines import loss_lines
-from ktui._tui.lists.impact import PartitionImpact
-from ktui._tui.problems.descriptions import SEVERITY_TONE, problem_title
-from ktui._tui.problems.lines import HintLookup, impact_lines, next_step_line, problem_summary_lines
-from ktui._tui.text.formats import age
-from ktui._tui.text.sanitise import safe
-from ktui._tui.text.times import TimeFormatter
-from ktui._tui.views.brokers.rows import address_and_rack
-from ktui._tui.views.detailed_table import heading
-from ktui._tui.views.problems.affected_clients import KnownClients, affected_client_lines
-from ktui._widgets.text.cells import Line, TextRun, Tone
-from ktui._widgets.text.fitting import wrap_line
+from ktui.adapters.cluster.leaderless import has_electable_replica
+from ktui.adapters.cluster.misreported_brokers import brokers_without_listener, hung_brokers
+from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
+from ktui.adapters.common.formats import counted
+from ktui.adapters.problems.model import Problem, ProblemKind
+from ktui.adapters.problems.tracker import ProblemsSnapshot
+from ktui.tui.cells.loss_lines import loss_lines
+from ktui.tui.lists.impact import PartitionImpact
+from ktui.tui.problems.descriptions import SEVERITY_TONE, problem_title
+from ktui.tui.problems.lines import HintLookup, impact_lines, next_step_line, problem_summary_lines
+from ktui.tui.text.formats import age
+from ktui.tui.text.sanitise import safe
+from ktui.tui.text.times import TimeFormatter
+from ktui.tui.views.brokers.rows import address_and_rack
+from ktui.tui.views.detailed_table import heading
+from ktui.tui.views.problems.affected_clients import KnownClients, affected_client_lines
+from ktui.widgets.text.cells import Line, TextRun, Tone
+from ktui.widgets.text.fitting import wrap_line
 
 MAX_CAUSED_PROBLEMS: Final = 12
 """The maximum number of problems that are listed as caused by the selected one."""

@@ -7,21 +7,21 @@ from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from typing import Final
 
-from ktui._adapters.cluster.partition_states import State
-from ktui._adapters.common.formats import counted
-from ktui._adapters.common.steps import Steps
-from ktui._adapters.problems.model import Problem
-from ktui._tui.cells.partition_cells import BrokerStates
-from ktui._tui.cells.partition_lines import partition_lines
-from ktui._tui.lists.matching import EffectMatcher
-from ktui._tui.problems.subjects import problem_subject
-from ktui._tui.subject import NO_SUBJECT, Kind, Subject
-from ktui._tui.text.sanitise import safe
-from ktui._tui.views.detailed_table import heading
-from ktui._tui.views.problems.problem_rows import ProblemListRows
-from ktui._widgets.tables.rows import Row
-from ktui._widgets.text.cells import Line, TextRun, Tone
-from ktui._widgets.text.fitting import text_width
+from ktui.adapters.cluster.partition_states import State
+from ktui.adapters.common.formats import counted
+from ktui.adapters.common.steps import Steps
+from ktui.adapters.problems.model import Problem
+from ktui.tui.cells.partition_cells import BrokerStates
+from ktui.tui.cells.partition_lines import partition_lines
+from ktui.tui.lists.matching import EffectMatcher
+from ktui.tui.problems.subjects import problem_subject
+from ktui.tui.subject import NO_SUBJECT, Kind, Subject
+from ktui.tui.text.sanitise import safe
+from ktui.tui.views.detailed_table import heading
+from ktui.tui.views.problems.problem_rows import ProblemListRows
+from ktui.widgets.tables.rows import Row
+from ktui.widgets.text.cells import Line, TextRun, Tone
+from ktui.widgets.text.fitting import text_width
 
 _MIN_PARTITION_LINES: Final = 6
 _RANKS: Final = {state.value: rank for rank, state in enumerate(State)}

@@ -7,27 +7,27 @@ from dataclasses import replace
 from math import isinf
 from typing import Final
 
-from ktui._adapters.problems.model import Problem, ProblemKind, Severity, SuggestedAction
-from ktui._adapters.problems.tracker import ProblemsSnapshot
-from ktui._tui.cells.values import time_cell
-from ktui._tui.lists.name_filter import NameFilter
-from ktui._tui.problems.descriptions import (
+from ktui.adapters.problems.model import Problem, ProblemKind, Severity, SuggestedAction
+from ktui.adapters.problems.tracker import ProblemsSnapshot
+from ktui.tui.cells.values import time_cell
+from ktui.tui.lists.name_filter import NameFilter
+from ktui.tui.problems.descriptions import (
     SEVERITY_SIGN,
     SEVERITY_TONE,
     problem_title,
     subject_names,
 )
-from ktui._tui.problems.fitted_title import fit_problem_title
-from ktui._tui.problems.lines import HintLookup, next_step_runs, short_effect
-from ktui._tui.problems.reason import describe_reason
-from ktui._tui.text.formats import UNKNOWN, age
-from ktui._tui.text.times import TimeFormatter
-from ktui._widgets.tables.columns import GAP, lay_out
-from ktui._widgets.tables.names import NamedRows, NameParts
-from ktui._widgets.tables.rows import Row
-from ktui._widgets.tables.table_lines import GUTTER
-from ktui._widgets.text.cells import ColumnSpec, Line, TextRun, Tone
-from ktui._widgets.text.fitting import cell_width, text_width
+from ktui.tui.problems.fitted_title import fit_problem_title
+from ktui.tui.problems.lines import HintLookup, next_step_runs, short_effect
+from ktui.tui.problems.reason import describe_reason
+from ktui.tui.text.formats import UNKNOWN, age
+from ktui.tui.text.times import TimeFormatter
+from ktui.widgets.tables.columns import GAP, lay_out
+from ktui.widgets.tables.names import NamedRows, NameParts
+from ktui.widgets.tables.rows import Row
+from ktui.widgets.tables.table_lines import GUTTER
+from ktui.widgets.text.cells import ColumnSpec, Line, TextRun, Tone
+from ktui.widgets.text.fitting import cell_width, text_width
 
 BARS_MIN_WIDTH: Final = 140
 """The table width from which each row has a duration bar on a shared time axis."""

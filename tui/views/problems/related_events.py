@@ -11,12 +11,12 @@ from collections.abc import Iterator, Sequence
 from itertools import islice
 from typing import Final
 
-from ktui._adapters.cluster.events import SourceName
-from ktui._adapters.problems.model import Problem
-from ktui._adapters.timeline.entries import TimelineEntry
-from ktui._adapters.timeline.event_group import EventGroup, TimelineSnapshot
-from ktui._adapters.timeline.kinds import LEADER_KINDS, EventKind
-from ktui._tui.text.events import (
+from ktui.adapters.cluster.events import SourceName
+from ktui.adapters.problems.model import Problem
+from ktui.adapters.timeline.entries import TimelineEntry
+from ktui.adapters.timeline.event_group import EventGroup, TimelineSnapshot
+from ktui.adapters.timeline.kinds import LEADER_KINDS, EventKind
+from ktui.tui.text.events import (
     OBSERVED,
     counted_changes,
     describe_consequences,
@@ -25,10 +25,10 @@ from ktui._tui.text.events import (
     event_group_title,
     format_entry_time,
 )
-from ktui._tui.text.times import TimeFormatter
-from ktui._tui.views.detailed_table import heading
-from ktui._widgets.text.cells import Line, TextRun, Tone
-from ktui._widgets.text.fitting import fit, text_width
+from ktui.tui.text.times import TimeFormatter
+from ktui.tui.views.detailed_table import heading
+from ktui.widgets.text.cells import Line, TextRun, Tone
+from ktui.widgets.text.fitting import fit, text_width
 
 LOOKBACK_S: Final = 300.0
 """How long before a problem an event can happen and still count as possibly related."""

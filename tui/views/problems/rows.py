@@ -9,28 +9,28 @@ from functools import cached_property, partial
 from itertools import accumulate
 from typing import Final
 
-from ktui._adapters.client.types import TopicPartition
-from ktui._adapters.cluster.health import ALL_HEALTHY, PartitionClass
-from ktui._adapters.cluster.partition_states import stalled_partitions
-from ktui._adapters.cluster.partitions import partition_at
-from ktui._adapters.cluster.problems.stalls import Stalls
-from ktui._adapters.cluster.topics import Topic, TopicMap
-from ktui._adapters.common.steps import Steps
-from ktui._frozen import frozen
-from ktui._tui.cells.derived_table import MainTable, exported_in_order, with_cells
-from ktui._tui.cells.partition_cells import (
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.cluster.health import ALL_HEALTHY, PartitionClass
+from ktui.adapters.cluster.partition_states import stalled_partitions
+from ktui.adapters.cluster.partitions import partition_at
+from ktui.adapters.cluster.problems.stalls import Stalls
+from ktui.adapters.cluster.topics import Topic, TopicMap
+from ktui.adapters.common.steps import Steps
+from ktui.frozen import frozen
+from ktui.tui.cells.derived_table import MainTable, exported_in_order, with_cells
+from ktui.tui.cells.partition_cells import (
     BrokerStates,
     describe_cause,
     describe_impact,
 )
-from ktui._tui.lists.ordering import LIMIT
-from ktui._tui.lists.partition_health import HEALTHY_RANK, partitions_in_class, severity_ranks
-from ktui._tui.lists.selection import PartitionSelector, SelectedPartitions
-from ktui._tui.text.formats import UNKNOWN, age
-from ktui._tui.views.partitions import rows as partition_table
-from ktui._widgets.tables.names import NamedRows, NameParts
-from ktui._widgets.tables.rows import Row
-from ktui._widgets.text.cells import Align, ColumnSpec, TextRun, Tone
+from ktui.tui.lists.ordering import LIMIT
+from ktui.tui.lists.partition_health import HEALTHY_RANK, partitions_in_class, severity_ranks
+from ktui.tui.lists.selection import PartitionSelector, SelectedPartitions
+from ktui.tui.text.formats import UNKNOWN, age
+from ktui.tui.views.partitions import rows as partition_table
+from ktui.widgets.tables.names import NamedRows, NameParts
+from ktui.widgets.tables.rows import Row
+from ktui.widgets.text.cells import Align, ColumnSpec, TextRun, Tone
 
 _MAIN: Final = MainTable(partition_table.COLUMNS)
 COLUMNS: Final = exported_in_order(

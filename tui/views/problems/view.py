@@ -9,53 +9,53 @@ from typing import ClassVar, Final
 
 from textual import on
 
-from ktui._adapters.cluster.partition_states import lasting_stalls, problem_partitions
-from ktui._adapters.cluster.problems.stalls import Stalls
-from ktui._adapters.cluster.topics import Topic
-from ktui._adapters.common.formats import counted
-from ktui._adapters.common.steps import Steps
-from ktui._adapters.parsing.durations import parse_duration_ms
-from ktui._adapters.problems.model import Problem, ProblemKind, Severity
-from ktui._tui.actions.command import CommandError
-from ktui._tui.actions.page_stack import Location, ScreenName
-from ktui._tui.actions.resource_types import resource_at, troubleshooting_commands
-from ktui._tui.actions.selection import Selection, group_by_topic
-from ktui._tui.cells.partition_cells import BrokerStates
-from ktui._tui.cells.partition_lines import partition_lines
-from ktui._tui.console.state import ConsoleState
-from ktui._tui.lists.impact import NO_IMPACT, ImpactScanner
-from ktui._tui.lists.matching import EffectMatcher
-from ktui._tui.lists.query import Query
-from ktui._tui.lists.relations import Relations
-from ktui._tui.lists.selection import TopicSelector
-from ktui._tui.problems.all_clear import no_problems_message
-from ktui._tui.problems.descriptions import next_step
-from ktui._tui.problems.locations import problem_location
-from ktui._tui.problems.stopped_groups import stopped_groups_notice
-from ktui._tui.problems.subjects import problem_subject
-from ktui._tui.problems.verdict import format_unknown_areas, snoozed_root_problems
-from ktui._tui.resources.brokers import SelectedBroker
-from ktui._tui.resources.transactions import SelectedTransaction, blocking_transaction
-from ktui._tui.subject import NO_SUBJECT, Kind, Subject, partition_subject, subject_of
-from ktui._tui.text.formats import number
-from ktui._tui.text.read_failures import MAX_FAILURE_LINES
-from ktui._tui.text.sanitise import safe
-from ktui._tui.views.detailed_table import DetailedTableView, heading
-from ktui._tui.views.help_page import HEALTH, REPLICAS, HelpPage
-from ktui._tui.views.messages import Navigate, Say
-from ktui._tui.views.problems import by_topic as topic_problems
-from ktui._tui.views.problems import problem_rows
-from ktui._tui.views.problems import rows as problems
-from ktui._tui.views.problems.affected_clients import KnownClients
-from ktui._tui.views.problems.details import detail_lines, offers_unclean_election, problem_heading
-from ktui._tui.views.problems.filtering import FilteredProblemRows, ProblemSearch, effect_lines
-from ktui._tui.views.problems.related_events import related_event_lines
-from ktui._tui.views.tab_names import tab_names
-from ktui._tui.views.tabbed_view import TAB_STEPS
-from ktui._tui.views.topics.consumers import ConsumerIndexer
-from ktui._widgets.tables.big_table import BigTable
-from ktui._widgets.tables.rows import RowModel
-from ktui._widgets.text.cells import ColumnSpec, Line, TextRun, Tone
+from ktui.adapters.cluster.partition_states import lasting_stalls, problem_partitions
+from ktui.adapters.cluster.problems.stalls import Stalls
+from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.common.formats import counted
+from ktui.adapters.common.steps import Steps
+from ktui.adapters.parsing.durations import parse_duration_ms
+from ktui.adapters.problems.model import Problem, ProblemKind, Severity
+from ktui.tui.actions.command import CommandError
+from ktui.tui.actions.page_stack import Location, ScreenName
+from ktui.tui.actions.resource_types import resource_at, troubleshooting_commands
+from ktui.tui.actions.selection import Selection, group_by_topic
+from ktui.tui.cells.partition_cells import BrokerStates
+from ktui.tui.cells.partition_lines import partition_lines
+from ktui.tui.console.state import ConsoleState
+from ktui.tui.lists.impact import NO_IMPACT, ImpactScanner
+from ktui.tui.lists.matching import EffectMatcher
+from ktui.tui.lists.query import Query
+from ktui.tui.lists.relations import Relations
+from ktui.tui.lists.selection import TopicSelector
+from ktui.tui.problems.all_clear import no_problems_message
+from ktui.tui.problems.descriptions import next_step
+from ktui.tui.problems.locations import problem_location
+from ktui.tui.problems.stopped_groups import stopped_groups_notice
+from ktui.tui.problems.subjects import problem_subject
+from ktui.tui.problems.verdict import format_unknown_areas, snoozed_root_problems
+from ktui.tui.resources.brokers import SelectedBroker
+from ktui.tui.resources.transactions import SelectedTransaction, blocking_transaction
+from ktui.tui.subject import NO_SUBJECT, Kind, Subject, partition_subject, subject_of
+from ktui.tui.text.formats import number
+from ktui.tui.text.read_failures import MAX_FAILURE_LINES
+from ktui.tui.text.sanitise import safe
+from ktui.tui.views.detailed_table import DetailedTableView, heading
+from ktui.tui.views.help_page import HEALTH, REPLICAS, HelpPage
+from ktui.tui.views.messages import Navigate, Say
+from ktui.tui.views.problems import by_topic as topic_problems
+from ktui.tui.views.problems import problem_rows
+from ktui.tui.views.problems import rows as problems
+from ktui.tui.views.problems.affected_clients import KnownClients
+from ktui.tui.views.problems.details import detail_lines, offers_unclean_election, problem_heading
+from ktui.tui.views.problems.filtering import FilteredProblemRows, ProblemSearch, effect_lines
+from ktui.tui.views.problems.related_events import related_event_lines
+from ktui.tui.views.tab_names import tab_names
+from ktui.tui.views.tabbed_view import TAB_STEPS
+from ktui.tui.views.topics.consumers import ConsumerIndexer
+from ktui.widgets.tables.big_table import BigTable
+from ktui.widgets.tables.rows import RowModel
+from ktui.widgets.text.cells import ColumnSpec, Line, TextRun, Tone
 
 
 class ProblemTableMode(Enum):

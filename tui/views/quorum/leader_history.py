@@ -6,15 +6,15 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from typing import Final
 
-from ktui._adapters.cluster.model import ClusterSnapshot
-from ktui._adapters.timeline.entries import TimelineEntry
-from ktui._adapters.timeline.event_group import TimelineSnapshot
-from ktui._adapters.timeline.kinds import EventKind
-from ktui._frozen import frozen
-from ktui._tui.text.formats import age
-from ktui._tui.text.times import TimeFormatter
-from ktui._tui.views.detailed_table import heading
-from ktui._widgets.text.cells import Line, TextRun, Tone
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.timeline.entries import TimelineEntry
+from ktui.adapters.timeline.event_group import TimelineSnapshot
+from ktui.adapters.timeline.kinds import EventKind
+from ktui.frozen import frozen
+from ktui.tui.text.formats import age
+from ktui.tui.text.times import TimeFormatter
+from ktui.tui.views.detailed_table import heading
+from ktui.widgets.text.cells import Line, TextRun, Tone
 
 MAX_EVENT_GROUPS: Final = 100
 """The number of most recent event groups that are searched for leader changes."""

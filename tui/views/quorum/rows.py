@@ -6,7 +6,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from typing import TYPE_CHECKING, Final
 
-from ktui._adapters.cluster.model import (
+from ktui.adapters.cluster.model import (
     BrokerState,
     ClusterSnapshot,
     ControllerProbe,
@@ -14,8 +14,8 @@ from ktui._adapters.cluster.model import (
     Quorum,
     QuorumReplica,
 )
-from ktui._adapters.cluster.problems.controllers import check_controllers
-from ktui._adapters.cluster.problems.node_states import (
+from ktui.adapters.cluster.problems.controllers import check_controllers
+from ktui.adapters.cluster.problems.node_states import (
     NodeCondition,
     NodeHealth,
     broker_health,
@@ -23,31 +23,31 @@ from ktui._adapters.cluster.problems.node_states import (
     probed_voter_health,
     voter_health,
 )
-from ktui._adapters.cluster.problems.quorum_replicas import just_failed_voters
-from ktui._adapters.problems.model import Problem
-from ktui._tui.problems.commands import voter_steps
-from ktui._tui.problems.descriptions import (
+from ktui.adapters.cluster.problems.quorum_replicas import just_failed_voters
+from ktui.adapters.problems.model import Problem
+from ktui.tui.problems.commands import voter_steps
+from ktui.tui.problems.descriptions import (
     SEVERITY_SIGN,
     SEVERITY_TONE,
     describe_effect,
     next_step,
     problem_title,
 )
-from ktui._tui.problems.outage import summarize_outage
-from ktui._tui.text.controllers import controller_since
-from ktui._tui.text.formats import UNKNOWN, age, number
-from ktui._tui.text.labels import BROKER_STATE_SYMBOLS, CONTROLLER_SYMBOL
-from ktui._tui.text.migration import migration_lines
-from ktui._tui.text.node_states import node_label, node_symbol
-from ktui._tui.text.quorum_lag import MAX_VOTER_LAG_S, has_current_log, majority_status
-from ktui._tui.text.sanitise import safe
-from ktui._tui.text.times import TimeFormatter
-from ktui._tui.text.unsupported import CONTROLLER_UNSUPPORTED
-from ktui._widgets.tables.rows import Row, cells_in_order
-from ktui._widgets.text.cells import Align, ColumnSpec, Line, TextRun, Tone, line
+from ktui.tui.problems.outage import summarize_outage
+from ktui.tui.text.controllers import controller_since
+from ktui.tui.text.formats import UNKNOWN, age, number
+from ktui.tui.text.labels import BROKER_STATE_SYMBOLS, CONTROLLER_SYMBOL
+from ktui.tui.text.migration import migration_lines
+from ktui.tui.text.node_states import node_label, node_symbol
+from ktui.tui.text.quorum_lag import MAX_VOTER_LAG_S, has_current_log, majority_status
+from ktui.tui.text.sanitise import safe
+from ktui.tui.text.times import TimeFormatter
+from ktui.tui.text.unsupported import CONTROLLER_UNSUPPORTED
+from ktui.widgets.tables.rows import Row, cells_in_order
+from ktui.widgets.text.cells import Align, ColumnSpec, Line, TextRun, Tone, line
 
 if TYPE_CHECKING:
-    from ktui._adapters.zookeeper.connection.server_status import ServerStatus
+    from ktui.adapters.zookeeper.connection.server_status import ServerStatus
 
 COLUMNS: Final = (
     ColumnSpec("id", "ID", 5, Align.RIGHT),

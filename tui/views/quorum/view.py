@@ -7,27 +7,27 @@ from typing import TYPE_CHECKING, ClassVar, Final
 
 from textual.widget import Widget
 
-from ktui._adapters.cluster.model import Mode, QuorumReplica
-from ktui._adapters.common.steps import Steps
-from ktui._tui.actions.selection import Selection
-from ktui._tui.console.state import ConsoleState
-from ktui._tui.resources.brokers import SelectedReplica
-from ktui._tui.subject import Kind, Subject, subject_of
-from ktui._tui.text.labels import MODE_LABELS
-from ktui._tui.views.detailed_table import DetailPanel
-from ktui._tui.views.help_page import HelpPage
-from ktui._tui.views.periodic_reader import PeriodicReader
-from ktui._tui.views.quorum import rows as quorum
-from ktui._tui.views.quorum.leader_history import leader_history_lines, leader_terms
-from ktui._tui.views.table_view import TableView
-from ktui._widgets.lines.lines_panel import LinesPanel
-from ktui._widgets.tables.big_table import HEADER_HEIGHT
-from ktui._widgets.tables.rows import RowModel, TupleModel
-from ktui._widgets.text.cells import ColumnSpec, Line, TextRun, Tone
+from ktui.adapters.cluster.model import Mode, QuorumReplica
+from ktui.adapters.common.steps import Steps
+from ktui.tui.actions.selection import Selection
+from ktui.tui.console.state import ConsoleState
+from ktui.tui.resources.brokers import SelectedReplica
+from ktui.tui.subject import Kind, Subject, subject_of
+from ktui.tui.text.labels import MODE_LABELS
+from ktui.tui.views.detailed_table import DetailPanel
+from ktui.tui.views.help_page import HelpPage
+from ktui.tui.views.periodic_reader import PeriodicReader
+from ktui.tui.views.quorum import rows as quorum
+from ktui.tui.views.quorum.leader_history import leader_history_lines, leader_terms
+from ktui.tui.views.table_view import TableView
+from ktui.widgets.lines.lines_panel import LinesPanel
+from ktui.widgets.tables.big_table import HEADER_HEIGHT
+from ktui.widgets.tables.rows import RowModel, TupleModel
+from ktui.widgets.text.cells import ColumnSpec, Line, TextRun, Tone
 
 if TYPE_CHECKING:
-    from ktui._adapters.live.connect import LiveCluster
-    from ktui._adapters.zookeeper.connection.server_status import ServerStatus
+    from ktui.adapters.live.connect import LiveCluster
+    from ktui.adapters.zookeeper.connection.server_status import ServerStatus
 
 _ZOOKEEPER_PERIOD_S: Final = 5.0
 MIN_HISTORY_HEIGHT: Final = 5

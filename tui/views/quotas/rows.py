@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable
 from typing import Final
 
-from ktui._adapters.acls import quota_limits, quota_precedence
-from ktui._adapters.acls.model import Quota
-from ktui._tui.text.sanitise import safe
-from ktui._widgets.tables.rows import Row
-from ktui._widgets.text.cells import ColumnSpec, TextRun, Tone
+from ktui.adapters.acls import quota_limits, quota_precedence
+from ktui.adapters.acls.model import Quota
+from ktui.tui.text.sanitise import safe
+from ktui.widgets.tables.rows import Row
+from ktui.widgets.text.cells import ColumnSpec, TextRun, Tone
 
 QUOTA_COLUMNS: Final = (
     ColumnSpec("entity", "ENTITY", 36, grow=True, min_width=20, holds_names=True),

@@ -4,19 +4,19 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, ClassVar, Final
 
-from ktui._adapters.acls.model import Quota
-from ktui._adapters.acls.queries import fetch_quotas
-from ktui._tui.actions.selection import Selection
-from ktui._tui.resources.quotas import SelectedQuota
-from ktui._tui.views.acls.access_view import AccessView
-from ktui._tui.views.help_page import HelpPage
-from ktui._tui.views.quotas import rows
-from ktui._widgets.tables.rows import Row
+from ktui.adapters.acls.model import Quota
+from ktui.adapters.acls.queries import fetch_quotas
+from ktui.tui.actions.selection import Selection
+from ktui.tui.resources.quotas import SelectedQuota
+from ktui.tui.views.acls.access_view import AccessView
+from ktui.tui.views.help_page import HelpPage
+from ktui.tui.views.quotas import rows
+from ktui.widgets.tables.rows import Row
 
 if TYPE_CHECKING:
     from collections.abc import Hashable, Mapping
 
-    from ktui._adapters.live.connect import LiveCluster
+    from ktui.adapters.live.connect import LiveCluster
 
 _ROW_COMMANDS: Final = frozenset({"edit-config", "edit-quota", "delete", "delete-quota"})
 

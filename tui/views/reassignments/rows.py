@@ -6,15 +6,15 @@ from collections import deque
 from collections.abc import Collection, Hashable, Sequence
 from typing import Final
 
-from ktui._adapters.changes.reassignments.progress import ReassignmentProgress
-from ktui._adapters.changes.reassignments.throttle import ThrottleStatus
-from ktui._adapters.common.formats import counted, format_throughput
-from ktui._tui.cells.values import size_cell
-from ktui._tui.text.formats import UNKNOWN, age, ids, rate
-from ktui._tui.text.reassignment_progress import progress_text
-from ktui._tui.text.sanitise import safe
-from ktui._widgets.tables.rows import Row
-from ktui._widgets.text.cells import Align, ColumnSpec, Line, TextRun, Tone
+from ktui.adapters.changes.reassignments.progress import ReassignmentProgress
+from ktui.adapters.changes.reassignments.throttle import ThrottleStatus
+from ktui.adapters.common.formats import counted, format_throughput
+from ktui.tui.cells.values import size_cell
+from ktui.tui.text.formats import UNKNOWN, age, ids, rate
+from ktui.tui.text.reassignment_progress import progress_text
+from ktui.tui.text.sanitise import safe
+from ktui.widgets.tables.rows import Row
+from ktui.widgets.text.cells import Align, ColumnSpec, Line, TextRun, Tone
 
 COLUMNS: Final = (
     ColumnSpec("topic", "TOPIC", 24, grow=True, min_width=14, holds_names=True),

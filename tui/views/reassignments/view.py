@@ -8,27 +8,27 @@ from typing import TYPE_CHECKING, ClassVar, Final
 from textual import on
 from textual.widget import Widget
 
-from ktui._adapters.changes.reassignments.progress import ReassignmentProgress, fetch_reassignment_progress
-from ktui._adapters.changes.reassignments.throttle import ThrottleStatus, fetch_throttle_status
-from ktui._adapters.cluster.model import ReadFailure
-from ktui._adapters.common.steps import Steps
-from ktui._tui.actions.page_stack import Location, ScreenName
-from ktui._tui.actions.selection import Selection, group_by_topic
-from ktui._tui.console.state import ConsoleState
-from ktui._tui.subject import NO_SUBJECT, Kind, Subject, partition_subject
-from ktui._tui.text.sanitise import safe
-from ktui._tui.views.balance.banner import BalanceBanner
-from ktui._tui.views.help_page import HelpPage
-from ktui._tui.views.messages import Navigate
-from ktui._tui.views.periodic_reader import PeriodicReader
-from ktui._tui.views.reassignments import rows
-from ktui._tui.views.table_view import TableView
-from ktui._widgets.tables.big_table import BigTable
-from ktui._widgets.tables.rows import RowModel, TupleModel
-from ktui._widgets.text.cells import Line, TextRun, Tone
+from ktui.adapters.changes.reassignments.progress import ReassignmentProgress, fetch_reassignment_progress
+from ktui.adapters.changes.reassignments.throttle import ThrottleStatus, fetch_throttle_status
+from ktui.adapters.cluster.model import ReadFailure
+from ktui.adapters.common.steps import Steps
+from ktui.tui.actions.page_stack import Location, ScreenName
+from ktui.tui.actions.selection import Selection, group_by_topic
+from ktui.tui.console.state import ConsoleState
+from ktui.tui.subject import NO_SUBJECT, Kind, Subject, partition_subject
+from ktui.tui.text.sanitise import safe
+from ktui.tui.views.balance.banner import BalanceBanner
+from ktui.tui.views.help_page import HelpPage
+from ktui.tui.views.messages import Navigate
+from ktui.tui.views.periodic_reader import PeriodicReader
+from ktui.tui.views.reassignments import rows
+from ktui.tui.views.table_view import TableView
+from ktui.widgets.tables.big_table import BigTable
+from ktui.widgets.tables.rows import RowModel, TupleModel
+from ktui.widgets.text.cells import Line, TextRun, Tone
 
 if TYPE_CHECKING:
-    from ktui._adapters.live.connect import LiveCluster
+    from ktui.adapters.live.connect import LiveCluster
 
 PERIOD_S: Final = 2.0
 _TIMEOUT_S: Final = 10.0

@@ -5,13 +5,13 @@ from __future__ import annotations
 from collections.abc import Hashable, Sequence
 from typing import Final
 
-from ktui._adapters.records.query_spec import Absence, RecordCounts, RecordField
-from ktui._tui.exports.record_fields import field_title, group_cells, group_labels
-from ktui._tui.text.sanitise import safe
-from ktui._widgets.charts.share_bar import share_bar
-from ktui._widgets.tables.names import NamedRows, NameParts
-from ktui._widgets.tables.rows import Row
-from ktui._widgets.text.cells import Align, Cell, ColumnSpec, TextRun, Tone
+from ktui.adapters.records.query_spec import Absence, RecordCounts, RecordField
+from ktui.tui.exports.record_fields import field_title, group_cells, group_labels
+from ktui.tui.text.sanitise import safe
+from ktui.widgets.charts.share_bar import share_bar
+from ktui.widgets.tables.names import NamedRows, NameParts
+from ktui.widgets.tables.rows import Row
+from ktui.widgets.text.cells import Align, Cell, ColumnSpec, TextRun, Tone
 
 _MEASURED_ROWS: Final = 200
 _MAX_COMPARED_GROUPS: Final = 1_000

@@ -11,29 +11,29 @@ from textual.message import Message
 from textual.timer import Timer
 from textual.widget import Widget
 
-from ktui._adapters.common.formats import counted
-from ktui._adapters.common.steps import Steps
-from ktui._adapters.records.query_spec import RecordCounts, RecordField
-from ktui._adapters.records.tail_snapshot import StopReason, TailSnapshot, TailState
-from ktui._adapters.records.tail_spec import TailSpec
-from ktui._adapters.records.tail_start import parse_start
-from ktui._tui.actions.command import CommandError
-from ktui._tui.actions.page_stack import Location
-from ktui._tui.console.state import ConsoleState
-from ktui._tui.lists.search_messages import describe_search_progress
-from ktui._tui.text.sanitise import safe
-from ktui._tui.views.help_page import HelpPage
-from ktui._tui.views.messages import Navigate
-from ktui._tui.views.record_counts.rows import CountRows, count_columns
-from ktui._tui.views.table_view import TableView
-from ktui._tui.views.tail.lines import footnote_lines, rate_limit_message
-from ktui._tui.views.tail.queries import QueryRun, counting_by, group_location, query_labels
-from ktui._tui.views.tail.read_options import parse_rate_limit
-from ktui._tui.views.tail.run import HIDDEN_TIMEOUT_S
-from ktui._widgets.lines.lines_panel import LinesPanel
-from ktui._widgets.tables.big_table import BigTable
-from ktui._widgets.tables.rows import RowModel
-from ktui._widgets.text.cells import ColumnSpec, Line, TextRun, Tone
+from ktui.adapters.common.formats import counted
+from ktui.adapters.common.steps import Steps
+from ktui.adapters.records.query_spec import RecordCounts, RecordField
+from ktui.adapters.records.tail_snapshot import StopReason, TailSnapshot, TailState
+from ktui.adapters.records.tail_spec import TailSpec
+from ktui.adapters.records.tail_start import parse_start
+from ktui.tui.actions.command import CommandError
+from ktui.tui.actions.page_stack import Location
+from ktui.tui.console.state import ConsoleState
+from ktui.tui.lists.search_messages import describe_search_progress
+from ktui.tui.text.sanitise import safe
+from ktui.tui.views.help_page import HelpPage
+from ktui.tui.views.messages import Navigate
+from ktui.tui.views.record_counts.rows import CountRows, count_columns
+from ktui.tui.views.table_view import TableView
+from ktui.tui.views.tail.lines import footnote_lines, rate_limit_message
+from ktui.tui.views.tail.queries import QueryRun, counting_by, group_location, query_labels
+from ktui.tui.views.tail.read_options import parse_rate_limit
+from ktui.tui.views.tail.run import HIDDEN_TIMEOUT_S
+from ktui.widgets.lines.lines_panel import LinesPanel
+from ktui.widgets.tables.big_table import BigTable
+from ktui.widgets.tables.rows import RowModel
+from ktui.widgets.text.cells import ColumnSpec, Line, TextRun, Tone
 
 _NO_COUNTS = RecordCounts()
 

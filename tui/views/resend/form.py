@@ -18,32 +18,32 @@ from textual.containers import Horizontal, Vertical, VerticalScroll
 from textual.content import Content
 from textual.widgets.text_area import Location
 
-from ktui._adapters.changes.operations.produce import Produce
-from ktui._adapters.common.decoded_text import RecordPart
-from ktui._adapters.common.errors import AdapterError
-from ktui._adapters.records.decoding.decoder import Decoder
-from ktui._adapters.records.resend.draft import EditResult, ResendDraft
-from ktui._adapters.records.resend.lookups import NewerRecords, find_newer_records
-from ktui._adapters.records.resend.parts import EditFormat
-from ktui._tui.console.feed_calls import run_on_feed
-from ktui._tui.console.state import ConsoleState
-from ktui._tui.dialogs.change_plan import target_line
-from ktui._tui.dialogs.records.new_record import produce_confirmation
-from ktui._tui.dialogs.records.produce_form import SingleRecord, write
-from ktui._tui.lists.slices import run_steps_sync
-from ktui._tui.text.sanitise import safe
-from ktui._tui.views.resend import preview
-from ktui._tui.views.tail.lines import one_line
-from ktui._tui.views.tail.record_text import RecordDisplayOptions, lines_beside
-from ktui._tui.views.topics.consumers import ConsumerIndexer
-from ktui._widgets.forms.form import FormOutcome, FormScreen
-from ktui._widgets.forms.form_fields import FieldKind, FieldRow, FieldSpec
-from ktui._widgets.forms.inputs import LinesInput
-from ktui._widgets.forms.line_input import LineInput
-from ktui._widgets.lines.line_widget import Note
-from ktui._widgets.lines.lines_panel import LinesPanel
-from ktui._widgets.text.cells import Line, TextRun, Tone, line
-from ktui._widgets.text.fitting import text_width
+from ktui.adapters.changes.operations.produce import Produce
+from ktui.adapters.common.decoded_text import RecordPart
+from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.records.decoding.decoder import Decoder
+from ktui.adapters.records.resend.draft import EditResult, ResendDraft
+from ktui.adapters.records.resend.lookups import NewerRecords, find_newer_records
+from ktui.adapters.records.resend.parts import EditFormat
+from ktui.tui.console.feed_calls import run_on_feed
+from ktui.tui.console.state import ConsoleState
+from ktui.tui.dialogs.change_plan import target_line
+from ktui.tui.dialogs.records.new_record import produce_confirmation
+from ktui.tui.dialogs.records.produce_form import SingleRecord, write
+from ktui.tui.lists.slices import run_steps_sync
+from ktui.tui.text.sanitise import safe
+from ktui.tui.views.resend import preview
+from ktui.tui.views.tail.lines import one_line
+from ktui.tui.views.tail.record_text import RecordDisplayOptions, lines_beside
+from ktui.tui.views.topics.consumers import ConsumerIndexer
+from ktui.widgets.forms.form import FormOutcome, FormScreen
+from ktui.widgets.forms.form_fields import FieldKind, FieldRow, FieldSpec
+from ktui.widgets.forms.inputs import LinesInput
+from ktui.widgets.forms.line_input import LineInput
+from ktui.widgets.lines.line_widget import Note
+from ktui.widgets.lines.lines_panel import LinesPanel
+from ktui.widgets.text.cells import Line, TextRun, Tone, line
+from ktui.widgets.text.fitting import text_width
 
 _BRACKETS: Final = tuple("{}[]")
 _VISIBLE_ROWS: Final = 5

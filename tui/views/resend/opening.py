@@ -4,17 +4,17 @@ from __future__ import annotations
 
 from typing import Final
 
-from ktui._adapters.common.errors import AdapterError
-from ktui._adapters.records.decoding.registry_client import RegistryClient
-from ktui._adapters.records.resend.loader import create_resend_draft
-from ktui._adapters.records.resend.lookups import fetch_full_record
-from ktui._tui.actions.selection import Selection
-from ktui._tui.console.feed_calls import run_on_feed
-from ktui._tui.dialogs.host import PREFETCH_TIMEOUT_S, DialogHost
-from ktui._tui.resources.records import SelectedRecord
-from ktui._tui.views.resend.form import ResendForm
-from ktui._tui.views.tail.read_options import create_decoder
-from ktui._tui.views.topics.changes import produce
+from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.records.decoding.registry_client import RegistryClient
+from ktui.adapters.records.resend.loader import create_resend_draft
+from ktui.adapters.records.resend.lookups import fetch_full_record
+from ktui.tui.actions.selection import Selection
+from ktui.tui.console.feed_calls import run_on_feed
+from ktui.tui.dialogs.host import PREFETCH_TIMEOUT_S, DialogHost
+from ktui.tui.resources.records import SelectedRecord
+from ktui.tui.views.resend.form import ResendForm
+from ktui.tui.views.tail.read_options import create_decoder
+from ktui.tui.views.topics.changes import produce
 
 NO_RECORD: Final = "No record is selected. To produce a new record, type :produce TOPIC."
 

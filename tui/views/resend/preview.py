@@ -5,13 +5,13 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import Final
 
-from ktui._adapters.common.formats import counted
-from ktui._adapters.records.resend.draft import EditResult, ResendDraft
-from ktui._adapters.records.resend.lookups import NewerRecords
-from ktui._adapters.records.resend.parts import EditFormat
-from ktui._tui.text.formats import first_few
-from ktui._tui.text.sanitise import safe
-from ktui._widgets.text.cells import Line, TextRun, Tone
+from ktui.adapters.common.formats import counted
+from ktui.adapters.records.resend.draft import EditResult, ResendDraft
+from ktui.adapters.records.resend.lookups import NewerRecords
+from ktui.adapters.records.resend.parts import EditFormat
+from ktui.tui.text.formats import first_few
+from ktui.tui.text.sanitise import safe
+from ktui.widgets.text.cells import Line, TextRun, Tone
 
 _MAX_DIFFERENCES: Final = 3
 """The maximum number of differences that are listed individually."""

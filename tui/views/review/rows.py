@@ -5,14 +5,14 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Final, TypeAlias
 
-from ktui._adapters.review.model import Finding, FindingKind
-from ktui._tui.cells.values import size_cell, text_cell
-from ktui._tui.text.console_commands import wrap_command
-from ktui._tui.text.sanitise import safe
-from ktui._tui.text.topic_review import Explanation
-from ktui._widgets.tables.rows import Row
-from ktui._widgets.text.cells import Align, ColumnSpec, Line, TextRun, Tone
-from ktui._widgets.text.fitting import wrap_line
+from ktui.adapters.review.model import Finding, FindingKind
+from ktui.tui.cells.values import size_cell, text_cell
+from ktui.tui.text.console_commands import wrap_command
+from ktui.tui.text.sanitise import safe
+from ktui.tui.text.topic_review import Explanation
+from ktui.widgets.tables.rows import Row
+from ktui.widgets.text.cells import Align, ColumnSpec, Line, TextRun, Tone
+from ktui.widgets.text.fitting import wrap_line
 
 RowKey: TypeAlias = tuple[str, FindingKind]
 

@@ -9,33 +9,33 @@ from typing import TYPE_CHECKING, ClassVar, Final
 
 from textual import on
 
-from ktui._adapters.changes.shell import format_ktui_command
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.cluster.model import ReadFailure
-from ktui._adapters.common.errors import FailureKind
-from ktui._adapters.common.formats import counted
-from ktui._adapters.common.steps import Steps, StepTimer
-from ktui._adapters.parsing.durations import parse_duration_ms
-from ktui._adapters.review.model import DEFAULT_IDLE_MS, Finding, FindingKind, TopicReview
-from ktui._adapters.review.reviewer import TopicReviewer
-from ktui._tui.actions.page_stack import Location, ScreenName
-from ktui._tui.actions.selection import Selection
-from ktui._tui.console.state import ConsoleState
-from ktui._tui.subject import NO_SUBJECT, Kind, Subject, subject_of
-from ktui._tui.text.formats import age, duration_ms, number
-from ktui._tui.text.sanitise import safe
-from ktui._tui.text.topic_review import describe_totals, explain
-from ktui._tui.views.detailed_table import DetailedTableView, heading
-from ktui._tui.views.help_page import HelpPage
-from ktui._tui.views.messages import Navigate, Say
-from ktui._tui.views.periodic_reader import PeriodicReader
-from ktui._tui.views.review import rows
-from ktui._widgets.tables.big_table import BigTable
-from ktui._widgets.tables.rows import Row, RowModel, TupleModel
-from ktui._widgets.text.cells import Line, TextRun, Tone
+from ktui.adapters.changes.shell import format_ktui_command
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.cluster.model import ReadFailure
+from ktui.adapters.common.errors import FailureKind
+from ktui.adapters.common.formats import counted
+from ktui.adapters.common.steps import Steps, StepTimer
+from ktui.adapters.parsing.durations import parse_duration_ms
+from ktui.adapters.review.model import DEFAULT_IDLE_MS, Finding, FindingKind, TopicReview
+from ktui.adapters.review.reviewer import TopicReviewer
+from ktui.tui.actions.page_stack import Location, ScreenName
+from ktui.tui.actions.selection import Selection
+from ktui.tui.console.state import ConsoleState
+from ktui.tui.subject import NO_SUBJECT, Kind, Subject, subject_of
+from ktui.tui.text.formats import age, duration_ms, number
+from ktui.tui.text.sanitise import safe
+from ktui.tui.text.topic_review import describe_totals, explain
+from ktui.tui.views.detailed_table import DetailedTableView, heading
+from ktui.tui.views.help_page import HelpPage
+from ktui.tui.views.messages import Navigate, Say
+from ktui.tui.views.periodic_reader import PeriodicReader
+from ktui.tui.views.review import rows
+from ktui.widgets.tables.big_table import BigTable
+from ktui.widgets.tables.rows import Row, RowModel, TupleModel
+from ktui.widgets.text.cells import Line, TextRun, Tone
 
 if TYPE_CHECKING:
-    from ktui._adapters.live.connect import LiveCluster
+    from ktui.adapters.live.connect import LiveCluster
 
 _SCROLLBAR_WIDTH: Final = 1
 _MIN_IDLE_MS: Final = 1_000

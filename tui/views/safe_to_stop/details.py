@@ -7,18 +7,18 @@ from functools import partial
 from itertools import chain, islice
 from typing import Final
 
-from ktui._adapters.cluster.model import ClusterSnapshot
-from ktui._adapters.cluster.problems.notes import safe_replication_factor
-from ktui._adapters.common.formats import counted
-from ktui._adapters.safe_to_stop.model import NodeRole, ReasonKind, StopVerdict, UnsafeReason
-from ktui._tui.cells.partition_cells import BrokerStates
-from ktui._tui.cells.partition_lines import partition_lines
-from ktui._tui.text.stop_reasons import describe_blocker, describe_stop_reason, format_nodes, unverified_list
-from ktui._tui.views.detailed_table import heading
-from ktui._tui.views.safe_to_stop.poller import StopPollResult
-from ktui._tui.views.safe_to_stop.rows import VERDICT_TONES, count_affected_partitions
-from ktui._widgets.text.cells import Line, TextRun, Tone
-from ktui._widgets.text.fitting import wrap_line
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.cluster.problems.notes import safe_replication_factor
+from ktui.adapters.common.formats import counted
+from ktui.adapters.safe_to_stop.model import NodeRole, ReasonKind, StopVerdict, UnsafeReason
+from ktui.tui.cells.partition_cells import BrokerStates
+from ktui.tui.cells.partition_lines import partition_lines
+from ktui.tui.text.stop_reasons import describe_blocker, describe_stop_reason, format_nodes, unverified_list
+from ktui.tui.views.detailed_table import heading
+from ktui.tui.views.safe_to_stop.poller import StopPollResult
+from ktui.tui.views.safe_to_stop.rows import VERDICT_TONES, count_affected_partitions
+from ktui.widgets.text.cells import Line, TextRun, Tone
+from ktui.widgets.text.fitting import wrap_line
 
 _INDENT: Final = TextRun("   ")
 _HANGING_INDENT: Final = TextRun("     ")

@@ -13,22 +13,22 @@ from typing import TYPE_CHECKING, Final
 
 from textual.widget import Widget
 
-from ktui._adapters.client.client import KafkaClient
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.requests.describe_quorum import describe_quorum
-from ktui._adapters.cluster.displaced_leaders import count_displaced_leaders
-from ktui._adapters.cluster.model import ClusterSnapshot, Quorum, ReadFailure
-from ktui._adapters.common.errors import AdapterError
-from ktui._adapters.safe_to_stop.judge import assess_stop, combine_verdicts
-from ktui._adapters.safe_to_stop.model import StopAssessment, StopVerdict
-from ktui._adapters.safe_to_stop.probes import StopProbes
-from ktui._adapters.safe_to_stop.stop_check import MAX_CHECK_AGE_S, RECHECK_DELAY_S, StopCheck, as_unconfirmed
-from ktui._frozen import frozen
-from ktui._tui.console.state import ConsoleState
-from ktui._tui.views.periodic_reader import PeriodicReader
+from ktui.adapters.client.client import KafkaClient
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.requests.describe_quorum import describe_quorum
+from ktui.adapters.cluster.displaced_leaders import count_displaced_leaders
+from ktui.adapters.cluster.model import ClusterSnapshot, Quorum, ReadFailure
+from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.safe_to_stop.judge import assess_stop, combine_verdicts
+from ktui.adapters.safe_to_stop.model import StopAssessment, StopVerdict
+from ktui.adapters.safe_to_stop.probes import StopProbes
+from ktui.adapters.safe_to_stop.stop_check import MAX_CHECK_AGE_S, RECHECK_DELAY_S, StopCheck, as_unconfirmed
+from ktui.frozen import frozen
+from ktui.tui.console.state import ConsoleState
+from ktui.tui.views.periodic_reader import PeriodicReader
 
 if TYPE_CHECKING:
-    from ktui._adapters.live.connect import LiveCluster
+    from ktui.adapters.live.connect import LiveCluster
 
 SNAPSHOT_PERIOD_S: Final = 1.0
 QUORUM_TIMEOUT_S: Final = 2.0

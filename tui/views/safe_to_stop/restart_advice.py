@@ -5,19 +5,19 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from itertools import chain
 
-from ktui._adapters.common.formats import counted
-from ktui._adapters.problems.model import Problem, ProblemKind, Severity
-from ktui._adapters.safe_to_stop.rolling_restart import (
+from ktui.adapters.common.formats import counted
+from ktui.adapters.problems.model import Problem, ProblemKind, Severity
+from ktui.adapters.safe_to_stop.rolling_restart import (
     NodeRestart,
     RestartAdvice,
     RestartStage,
     RollingRestart,
 )
-from ktui._tui.problems.descriptions import problem_title
-from ktui._tui.text.formats import age, ids, number
-from ktui._tui.views.detailed_table import heading
-from ktui._tui.views.safe_to_stop.details import bullet_lines
-from ktui._widgets.text.cells import Line, TextRun, Tone
+from ktui.tui.problems.descriptions import problem_title
+from ktui.tui.text.formats import age, ids, number
+from ktui.tui.views.detailed_table import heading
+from ktui.tui.views.safe_to_stop.details import bullet_lines
+from ktui.widgets.text.cells import Line, TextRun, Tone
 
 
 def rolling_restart_lines(

@@ -6,22 +6,22 @@ from collections.abc import Collection, Hashable
 from dataclasses import replace
 from typing import Final
 
-from ktui._adapters.safe_to_stop.model import MissingEvidence, NodeRole, ReasonKind, StopAnswer, StopVerdict
-from ktui._adapters.safe_to_stop.rolling_restart import (
+from ktui.adapters.safe_to_stop.model import MissingEvidence, NodeRole, ReasonKind, StopAnswer, StopVerdict
+from ktui.adapters.safe_to_stop.rolling_restart import (
     NodeRestart,
     RestartAdvice,
     RestartStage,
     RollingRestart,
 )
-from ktui._adapters.safe_to_stop.survey import merge_partitions
-from ktui._tui.text.formats import age, number
-from ktui._tui.text.labels import CONTROLLER_SYMBOL
-from ktui._tui.text.sanitise import safe
-from ktui._tui.text.stop_reasons import describe_stop_reason, format_affected_partitions
-from ktui._tui.text.stop_warnings import outage_label
-from ktui._tui.views.safe_to_stop.poller import StopPollResult
-from ktui._widgets.tables.rows import Row, cells_in_order
-from ktui._widgets.text.cells import Align, ColumnSpec, TextRun, Tone
+from ktui.adapters.safe_to_stop.survey import merge_partitions
+from ktui.tui.text.formats import age, number
+from ktui.tui.text.labels import CONTROLLER_SYMBOL
+from ktui.tui.text.sanitise import safe
+from ktui.tui.text.stop_reasons import describe_stop_reason, format_affected_partitions
+from ktui.tui.text.stop_warnings import outage_label
+from ktui.tui.views.safe_to_stop.poller import StopPollResult
+from ktui.widgets.tables.rows import Row, cells_in_order
+from ktui.widgets.text.cells import Align, ColumnSpec, TextRun, Tone
 
 COLUMNS: Final = (
     ColumnSpec("node", "NODE", 7),

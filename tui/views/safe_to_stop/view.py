@@ -9,29 +9,29 @@ from typing import ClassVar, Final
 from textual import on
 from textual.widget import Widget
 
-from ktui._adapters.cluster.model import ClusterSnapshot, ReadFailure
-from ktui._adapters.common.steps import Steps
-from ktui._adapters.problems.model import Problem
-from ktui._adapters.safe_to_stop.judge import node_ids
-from ktui._adapters.safe_to_stop.model import ReasonKind, StopVerdict
-from ktui._adapters.safe_to_stop.observation import node_statuses, unexplained_problems
-from ktui._adapters.safe_to_stop.rolling_restart import RestartAdvice, RestartStage, RollingRestart
-from ktui._tui.actions.page_stack import Location, ScreenName
-from ktui._tui.actions.selection import Selection
-from ktui._tui.console.state import ConsoleState
-from ktui._tui.resources.brokers import SelectedBroker
-from ktui._tui.subject import Kind, Subject, subject_of
-from ktui._tui.text.sanitise import safe
-from ktui._tui.views.detailed_table import DetailedTableView
-from ktui._tui.views.help_page import HelpPage
-from ktui._tui.views.messages import Navigate, Say
-from ktui._tui.views.safe_to_stop import details, rows
-from ktui._tui.views.safe_to_stop.poller import StopPollResult, StopVerdictPoller
-from ktui._tui.views.safe_to_stop.restart_advice import rolling_restart_lines
-from ktui._widgets.lines.lines_panel import LinesPanel
-from ktui._widgets.tables.big_table import BigTable
-from ktui._widgets.tables.rows import RowModel, TupleModel
-from ktui._widgets.text.cells import Line, TextRun, Tone
+from ktui.adapters.cluster.model import ClusterSnapshot, ReadFailure
+from ktui.adapters.common.steps import Steps
+from ktui.adapters.problems.model import Problem
+from ktui.adapters.safe_to_stop.judge import node_ids
+from ktui.adapters.safe_to_stop.model import ReasonKind, StopVerdict
+from ktui.adapters.safe_to_stop.observation import node_statuses, unexplained_problems
+from ktui.adapters.safe_to_stop.rolling_restart import RestartAdvice, RestartStage, RollingRestart
+from ktui.tui.actions.page_stack import Location, ScreenName
+from ktui.tui.actions.selection import Selection
+from ktui.tui.console.state import ConsoleState
+from ktui.tui.resources.brokers import SelectedBroker
+from ktui.tui.subject import Kind, Subject, subject_of
+from ktui.tui.text.sanitise import safe
+from ktui.tui.views.detailed_table import DetailedTableView
+from ktui.tui.views.help_page import HelpPage
+from ktui.tui.views.messages import Navigate, Say
+from ktui.tui.views.safe_to_stop import details, rows
+from ktui.tui.views.safe_to_stop.poller import StopPollResult, StopVerdictPoller
+from ktui.tui.views.safe_to_stop.restart_advice import rolling_restart_lines
+from ktui.widgets.lines.lines_panel import LinesPanel
+from ktui.widgets.tables.big_table import BigTable
+from ktui.widgets.tables.rows import RowModel, TupleModel
+from ktui.widgets.text.cells import Line, TextRun, Tone
 
 TRACKING_INTERVAL_S: Final = 1.0
 """The interval at which the rolling restart is updated while another screen is shown."""

@@ -4,16 +4,16 @@ from __future__ import annotations
 
 from typing import Final
 
-from ktui._adapters.changes.operations.delete_schema import DeleteSchemaOperation
-from ktui._adapters.changes.operations.set_compatibility import SetCompatibilityOperation
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.schemas.compatibility_levels import INHERITED
-from ktui._adapters.schemas.subjects import SubjectRegistry, call_registry
-from ktui._tui.actions.selection import Selection
-from ktui._tui.dialogs.host import DialogHost
-from ktui._tui.dialogs.opening import show_change_form
-from ktui._tui.resources.schemas import SelectedSubject
-from ktui._tui.text.sanitise import safe
+from ktui.adapters.changes.operations.delete_schema import DeleteSchemaOperation
+from ktui.adapters.changes.operations.set_compatibility import SetCompatibilityOperation
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.schemas.compatibility_levels import INHERITED
+from ktui.adapters.schemas.subjects import SubjectRegistry, call_registry
+from ktui.tui.actions.selection import Selection
+from ktui.tui.dialogs.host import DialogHost
+from ktui.tui.dialogs.opening import show_change_form
+from ktui.tui.resources.schemas import SelectedSubject
+from ktui.tui.text.sanitise import safe
 
 TIMEOUT_S: Final = 10.0
 NO_SUBJECT_MESSAGE: Final = "No subject is selected."

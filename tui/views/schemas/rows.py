@@ -5,18 +5,18 @@ from __future__ import annotations
 from collections.abc import Callable, Hashable, Iterator, Mapping, Sequence
 from typing import Final
 
-from ktui._adapters.common.formats import counted
-from ktui._adapters.records.decoding.registry_client import PROTOBUF
-from ktui._adapters.schemas.difference import FieldChange
-from ktui._adapters.schemas.subject_cache import SchemaVersionDetails
-from ktui._adapters.schemas.subjects import SchemaSubject, format_ranges
-from ktui._tui.cells.values import text_cell
-from ktui._tui.text.sanitise import safe
-from ktui._tui.views.detailed_table import heading
-from ktui._tui.views.tail.json_colours import highlight_json
-from ktui._widgets.tables.names import NamedRows, NameParts
-from ktui._widgets.tables.rows import Row, cells_in_order
-from ktui._widgets.text.cells import ColumnSpec, Line, TextRun, Tone
+from ktui.adapters.common.formats import counted
+from ktui.adapters.records.decoding.registry_client import PROTOBUF
+from ktui.adapters.schemas.difference import FieldChange
+from ktui.adapters.schemas.subject_cache import SchemaVersionDetails
+from ktui.adapters.schemas.subjects import SchemaSubject, format_ranges
+from ktui.tui.cells.values import text_cell
+from ktui.tui.text.sanitise import safe
+from ktui.tui.views.detailed_table import heading
+from ktui.tui.views.tail.json_colours import highlight_json
+from ktui.widgets.tables.names import NamedRows, NameParts
+from ktui.widgets.tables.rows import Row, cells_in_order
+from ktui.widgets.text.cells import ColumnSpec, Line, TextRun, Tone
 
 COLUMNS: Final = (
     ColumnSpec("subject", "SUBJECT", 36, grow=True, min_width=20, holds_names=True),

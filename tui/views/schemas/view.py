@@ -9,24 +9,24 @@ from typing import ClassVar, Final
 from textual import on
 from textual.binding import Binding, BindingType
 
-from ktui._adapters.cluster.model import ReadFailure
-from ktui._adapters.common.steps import Steps
-from ktui._adapters.schemas.subject_cache import SchemaUsage, ShownSubjects, SubjectCache, parse_schema_id
-from ktui._adapters.schemas.subjects import SchemaSubject, SubjectRegistry, SubjectVersion, subject_topic
-from ktui._tui.actions.page_stack import Location
-from ktui._tui.actions.selection import Selection
-from ktui._tui.console.state import ConsoleState
-from ktui._tui.resources.schemas import SelectedSubject
-from ktui._tui.subject import NO_SUBJECT, Kind, Ref, Subject
-from ktui._tui.text.formats import number
-from ktui._tui.text.sanitise import safe
-from ktui._tui.views.detailed_table import DetailedTableView
-from ktui._tui.views.help_page import HelpPage
-from ktui._tui.views.messages import Say
-from ktui._tui.views.schemas import rows
-from ktui._widgets.tables.big_table import BigTable
-from ktui._widgets.tables.rows import RowModel
-from ktui._widgets.text.cells import Line, TextRun, Tone
+from ktui.adapters.cluster.model import ReadFailure
+from ktui.adapters.common.steps import Steps
+from ktui.adapters.schemas.subject_cache import SchemaUsage, ShownSubjects, SubjectCache, parse_schema_id
+from ktui.adapters.schemas.subjects import SchemaSubject, SubjectRegistry, SubjectVersion, subject_topic
+from ktui.tui.actions.page_stack import Location
+from ktui.tui.actions.selection import Selection
+from ktui.tui.console.state import ConsoleState
+from ktui.tui.resources.schemas import SelectedSubject
+from ktui.tui.subject import NO_SUBJECT, Kind, Ref, Subject
+from ktui.tui.text.formats import number
+from ktui.tui.text.sanitise import safe
+from ktui.tui.views.detailed_table import DetailedTableView
+from ktui.tui.views.help_page import HelpPage
+from ktui.tui.views.messages import Say
+from ktui.tui.views.schemas import rows
+from ktui.widgets.tables.big_table import BigTable
+from ktui.widgets.tables.rows import RowModel
+from ktui.widgets.text.cells import Line, TextRun, Tone
 
 TIMEOUT_S: Final = 3.0
 NO_REGISTRY: Final = (

@@ -5,21 +5,21 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Final
 
-from ktui._adapters.common.decoded_text import RecordPart
-from ktui._adapters.records.search.topics import is_multi_topic
-from ktui._adapters.records.tail_snapshot import TailSnapshot
-from ktui._tui.console.state import ConsoleState
-from ktui._tui.text.formats import number
-from ktui._tui.text.names import short_name
-from ktui._tui.text.sanitise import safe
-from ktui._tui.views.tail import lines as tail_lines
-from ktui._tui.views.tail.json_columns import JsonColumns
-from ktui._tui.views.tail.read_options import create_decoder
-from ktui._tui.views.tail.run import TailRun
-from ktui._tui.views.tail.search_lines import SearchLineFormatter
-from ktui._widgets.lines.segments import StatusSegment, arrange
-from ktui._widgets.text.cells import Line, TextRun, Tone
-from ktui._widgets.text.fitting import cell_width, cut_middle, cut_start, text_width
+from ktui.adapters.common.decoded_text import RecordPart
+from ktui.adapters.records.search.topics import is_multi_topic
+from ktui.adapters.records.tail_snapshot import TailSnapshot
+from ktui.tui.console.state import ConsoleState
+from ktui.tui.text.formats import number
+from ktui.tui.text.names import short_name
+from ktui.tui.text.sanitise import safe
+from ktui.tui.views.tail import lines as tail_lines
+from ktui.tui.views.tail.json_columns import JsonColumns
+from ktui.tui.views.tail.read_options import create_decoder
+from ktui.tui.views.tail.run import TailRun
+from ktui.tui.views.tail.search_lines import SearchLineFormatter
+from ktui.widgets.lines.segments import StatusSegment, arrange
+from ktui.widgets.text.cells import Line, TextRun, Tone
+from ktui.widgets.text.fitting import cell_width, cut_middle, cut_start, text_width
 
 _MIN_NAME_WIDTH: Final = 24
 _TITLE_GAPS: Final = 10

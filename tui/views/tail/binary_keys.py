@@ -5,8 +5,8 @@ from __future__ import annotations
 import re
 from typing import Final
 
-from ktui._tui.text.sanitise import safe
-from ktui._widgets.text.fitting import ELLIPSIS, text_width
+from ktui.tui.text.sanitise import safe
+from ktui.widgets.text.fitting import ELLIPSIS, text_width
 
 LEADING_ZEROS: Final = ("\0\0", r"\x00\x00", "0x0000")
 """The start of such a key, in each form in which it is shown."""

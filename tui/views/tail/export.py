@@ -7,14 +7,14 @@ from collections.abc import Iterable
 from pathlib import Path
 from typing import Final
 
-from ktui._adapters.common.formats import counted
-from ktui._adapters.records.decoding.decoder import Decoder
-from ktui._adapters.records.record import Record
-from ktui._tui.exports.new_files import new_export
-from ktui._tui.exports.record_json import record_line
-from ktui._tui.text.chart_data import file_stem
-from ktui._tui.text.sanitise import safe
-from ktui._tui.tty import terminal
+from ktui.adapters.common.formats import counted
+from ktui.adapters.records.decoding.decoder import Decoder
+from ktui.adapters.records.record import Record
+from ktui.tui.exports.new_files import new_export
+from ktui.tui.exports.record_json import record_line
+from ktui.tui.text.chart_data import file_stem
+from ktui.tui.text.sanitise import safe
+from ktui.tui.tty import terminal
 
 _BATCH_SIZE: Final = 100
 """The number of records to write before yielding to the event loop."""

@@ -9,30 +9,30 @@ from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, TextIO
 
-from ktui._adapters.common.errors import AdapterError
-from ktui._adapters.common.formats import counted
-from ktui._adapters.records.decoding.decoder import Decoder
-from ktui._adapters.records.queries.field_reader import FieldReader, prepare
-from ktui._adapters.records.queries.field_syntax import DEFAULT_FIELDS
-from ktui._adapters.records.queries.runner import QueryRunner, in_batches
-from ktui._adapters.records.record import Record
-from ktui._adapters.records.tail_snapshot import StopReason, TailSnapshot
-from ktui._adapters.records.tail_spec import TailSpec
-from ktui._adapters.records.tail_start import LastRecords, Latest
-from ktui._tui.console.settings import ConsoleSettings
-from ktui._tui.console.state import ConsoleState
-from ktui._tui.exports.csv_table import csv_line
-from ktui._tui.exports.line_chunks import line_chunks
-from ktui._tui.exports.new_files import new_export
-from ktui._tui.exports.record_fields import fields_csv
-from ktui._tui.exports.record_json import record_line
-from ktui._tui.text.chart_data import file_stem
-from ktui._tui.text.sanitise import safe
-from ktui._tui.views.tail.queries import fixed_start
-from ktui._tui.views.tail.read_options import create_decoder
+from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.common.formats import counted
+from ktui.adapters.records.decoding.decoder import Decoder
+from ktui.adapters.records.queries.field_reader import FieldReader, prepare
+from ktui.adapters.records.queries.field_syntax import DEFAULT_FIELDS
+from ktui.adapters.records.queries.runner import QueryRunner, in_batches
+from ktui.adapters.records.record import Record
+from ktui.adapters.records.tail_snapshot import StopReason, TailSnapshot
+from ktui.adapters.records.tail_spec import TailSpec
+from ktui.adapters.records.tail_start import LastRecords, Latest
+from ktui.tui.console.settings import ConsoleSettings
+from ktui.tui.console.state import ConsoleState
+from ktui.tui.exports.csv_table import csv_line
+from ktui.tui.exports.line_chunks import line_chunks
+from ktui.tui.exports.new_files import new_export
+from ktui.tui.exports.record_fields import fields_csv
+from ktui.tui.exports.record_json import record_line
+from ktui.tui.text.chart_data import file_stem
+from ktui.tui.text.sanitise import safe
+from ktui.tui.views.tail.queries import fixed_start
+from ktui.tui.views.tail.read_options import create_decoder
 
 if TYPE_CHECKING:
-    from ktui._adapters.records.reading.start import TailedCluster
+    from ktui.adapters.records.reading.start import TailedCluster
 
 
 class _RecordWriter:

@@ -4,14 +4,14 @@ from __future__ import annotations
 
 from functools import reduce
 
-from ktui._adapters.common.data_formats import DataFormat
-from ktui._adapters.common.decoded_text import RecordPart
-from ktui._adapters.records.decoding.decoder import Decoder
-from ktui._adapters.records.filters.filter import MATCH_ALL, Filter
-from ktui._adapters.records.filters.wider import suggest_wider
-from ktui._adapters.records.record import Record
-from ktui._frozen import frozen
-from ktui._tui.actions.command import CommandError
+from ktui.adapters.common.data_formats import DataFormat
+from ktui.adapters.common.decoded_text import RecordPart
+from ktui.adapters.records.decoding.decoder import Decoder
+from ktui.adapters.records.filters.filter import MATCH_ALL, Filter
+from ktui.adapters.records.filters.wider import suggest_wider
+from ktui.adapters.records.record import Record
+from ktui.frozen import frozen
+from ktui.tui.actions.command import CommandError
 
 
 @frozen

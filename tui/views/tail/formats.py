@@ -7,12 +7,12 @@ from collections import Counter
 from dataclasses import replace
 from typing import Final
 
-from ktui._adapters.common.data_formats import DataFormat, RecordFormats
-from ktui._adapters.common.decoded_text import RecordPart, TextForm
-from ktui._adapters.records.decoding.decoder import Decoder
-from ktui._adapters.records.tail_snapshot import RecordWindow
-from ktui._tui.actions.command import CommandError
-from ktui._widgets.text.cells import Line, TextRun, Tone
+from ktui.adapters.common.data_formats import DataFormat, RecordFormats
+from ktui.adapters.common.decoded_text import RecordPart, TextForm
+from ktui.adapters.records.decoding.decoder import Decoder
+from ktui.adapters.records.tail_snapshot import RecordWindow
+from ktui.tui.actions.command import CommandError
+from ktui.widgets.text.cells import Line, TextRun, Tone
 
 FORMAT_COMMANDS: Final = {f"{part}-format": part for part in RecordPart}
 _SAMPLED_RECORDS: Final = 5

@@ -6,8 +6,8 @@ import json
 import re
 from typing import Final
 
-from ktui._tui.text.sanitise import safe
-from ktui._widgets.text.cells import Line, TextRun, Tone
+from ktui.tui.text.sanitise import safe
+from ktui.widgets.text.cells import Line, TextRun, Tone
 
 _TOKEN: Final = re.compile(
     r'(?P<name>"(?:[^"\\]|\\.)*")(?=: )|(?P<text>"(?:[^"\\]|\\.)*")|(?P<other>[^\s{}\[\],:"]+)'

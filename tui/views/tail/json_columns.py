@@ -7,10 +7,10 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import Final
 
-from ktui._frozen import frozen
-from ktui._tui.text.sanitise import safe
-from ktui._widgets.text.cells import Align, Line, TextRun, Tone
-from ktui._widgets.text.fitting import fit, text_width
+from ktui.frozen import frozen
+from ktui.tui.text.sanitise import safe
+from ktui.widgets.text.cells import Align, Line, TextRun, Tone
+from ktui.widgets.text.fitting import fit, text_width
 
 Path = tuple[str, ...]
 

@@ -8,17 +8,17 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Final
 
-from ktui._adapters.common.decoded_text import DecodedText, RecordPart, TextForm
-from ktui._adapters.common.formats import counted, plural
-from ktui._adapters.records.account import START_GAPS, GapKind
-from ktui._adapters.records.decoding.decoder import Decoder
-from ktui._adapters.records.decoding.plain import decode_prefix, decode_text
-from ktui._adapters.records.filters.hints import syntax_hint
-from ktui._adapters.records.filters.wider import suggest_wider
-from ktui._adapters.records.matching.example_key import EXAMPLE
-from ktui._adapters.records.record import Record
-from ktui._adapters.records.tail_snapshot import RecordWindow, TailCounts, TailSnapshot, TailState
-from ktui._adapters.records.tail_start import (
+from ktui.adapters.common.decoded_text import DecodedText, RecordPart, TextForm
+from ktui.adapters.common.formats import counted, plural
+from ktui.adapters.records.account import START_GAPS, GapKind
+from ktui.adapters.records.decoding.decoder import Decoder
+from ktui.adapters.records.decoding.plain import decode_prefix, decode_text
+from ktui.adapters.records.filters.hints import syntax_hint
+from ktui.adapters.records.filters.wider import suggest_wider
+from ktui.adapters.records.matching.example_key import EXAMPLE
+from ktui.adapters.records.record import Record
+from ktui.adapters.records.tail_snapshot import RecordWindow, TailCounts, TailSnapshot, TailState
+from ktui.adapters.records.tail_start import (
     Earliest,
     LastRecords,
     Latest,
@@ -27,24 +27,24 @@ from ktui._adapters.records.tail_start import (
     Start,
     StartOffsets,
 )
-from ktui._tui.lists.search_messages import describe_search_progress
-from ktui._tui.text.formats import UNKNOWN, number, rate
-from ktui._tui.text.labels import ABSENT, EMPTY
-from ktui._tui.text.sanitise import safe
-from ktui._tui.text.times import TimeFormatter
-from ktui._tui.views.help_page import HelpPage
-from ktui._tui.views.tail.binary_keys import LEADING_ZEROS, SharedKeyParts
-from ktui._tui.views.tail.formats import console_hint
-from ktui._tui.views.tail.json_columns import (
+from ktui.tui.lists.search_messages import describe_search_progress
+from ktui.tui.text.formats import UNKNOWN, number, rate
+from ktui.tui.text.labels import ABSENT, EMPTY
+from ktui.tui.text.sanitise import safe
+from ktui.tui.text.times import TimeFormatter
+from ktui.tui.views.help_page import HelpPage
+from ktui.tui.views.tail.binary_keys import LEADING_ZEROS, SharedKeyParts
+from ktui.tui.views.tail.formats import console_hint
+from ktui.tui.views.tail.json_columns import (
     MAX_PARSED_BYTES,
     JsonColumns,
     choose_columns,
     format_json_value,
     parse_json_object,
 )
-from ktui._widgets.lines.segments import StatusSegment
-from ktui._widgets.text.cells import Line, TextRun, Tone
-from ktui._widgets.text.fitting import fit, text_width
+from ktui.widgets.lines.segments import StatusSegment
+from ktui.widgets.text.cells import Line, TextRun, Tone
+from ktui.widgets.text.fitting import fit, text_width
 
 TOO_LARGE: Final = "The value is too large to copy. Open the record and press ctrl+e to export it."
 TIME_WIDTH: Final = 12

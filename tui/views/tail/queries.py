@@ -6,23 +6,23 @@ from collections.abc import Callable, Sequence
 from dataclasses import replace
 from typing import TYPE_CHECKING
 
-from ktui._adapters.records.queries.field_syntax import parse_fields
-from ktui._adapters.records.query_spec import FieldValue, RecordQuery
-from ktui._adapters.records.running_tail import RunningTail
-from ktui._adapters.records.tail_snapshot import TailSnapshot
-from ktui._adapters.records.tail_spec import TailSpec
-from ktui._adapters.records.tail_start import LastRecords, Latest, Start, StartOffsets
-from ktui._tui.actions.command import CommandError
-from ktui._tui.actions.page_stack import Location, ScreenName
-from ktui._tui.console.state import ConsoleState
-from ktui._tui.exports.record_fields import value_label
-from ktui._tui.text.sanitise import safe
-from ktui._tui.views.tail.read_options import create_decoder
-from ktui._tui.views.tail.run import TailRun
-from ktui._widgets.text.cells import Line, TextRun, Tone
+from ktui.adapters.records.queries.field_syntax import parse_fields
+from ktui.adapters.records.query_spec import FieldValue, RecordQuery
+from ktui.adapters.records.running_tail import RunningTail
+from ktui.adapters.records.tail_snapshot import TailSnapshot
+from ktui.adapters.records.tail_spec import TailSpec
+from ktui.adapters.records.tail_start import LastRecords, Latest, Start, StartOffsets
+from ktui.tui.actions.command import CommandError
+from ktui.tui.actions.page_stack import Location, ScreenName
+from ktui.tui.console.state import ConsoleState
+from ktui.tui.exports.record_fields import value_label
+from ktui.tui.text.sanitise import safe
+from ktui.tui.views.tail.read_options import create_decoder
+from ktui.tui.views.tail.run import TailRun
+from ktui.widgets.text.cells import Line, TextRun, Tone
 
 if TYPE_CHECKING:
-    from ktui._adapters.records.reading.start import TailedCluster
+    from ktui.adapters.records.reading.start import TailedCluster
 
 
 class QueryRun(TailRun):
@@ -35,7 +35,7 @@ class QueryRun(TailRun):
     async def _start(self, cluster: TailedCluster) -> RunningTail:
         if self.spec.query.is_plain:
             return await super()._start(cluster)
-        from ktui._adapters.records.queries.live import LiveQuery
+        from ktui.adapters.records.queries.live import LiveQuery
 
         # The screen's own decoder belongs to the UI thread.
         decoder = create_decoder(self._settings, lambda: None, self.spec.formats).for_whole_records()

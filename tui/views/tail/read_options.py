@@ -6,21 +6,21 @@ from collections.abc import Callable
 from dataclasses import replace
 from typing import Final
 
-from ktui._adapters.common.data_formats import (
+from ktui.adapters.common.data_formats import (
     TEXT_FORMATS,
     RecordFormats,
 )
-from ktui._adapters.dlq.masks import DeadLetterMasks
-from ktui._adapters.parsing.sizes import parse_size_bytes
-from ktui._adapters.records.decoding.decoder import Decoder
-from ktui._adapters.records.decoding.format_sample import Samples
-from ktui._adapters.records.decoding.schemas import create_schema_registry
-from ktui._adapters.records.filters.filter import Filter
-from ktui._adapters.records.search.topics import is_multi_topic
-from ktui._adapters.records.tail_spec import TailSpec
-from ktui._adapters.records.tail_start import EARLIEST, LastRecords, Start
-from ktui._tui.actions.command import CommandError
-from ktui._tui.console.settings import ConsoleSettings
+from ktui.adapters.dlq.masks import DeadLetterMasks
+from ktui.adapters.parsing.sizes import parse_size_bytes
+from ktui.adapters.records.decoding.decoder import Decoder
+from ktui.adapters.records.decoding.format_sample import Samples
+from ktui.adapters.records.decoding.schemas import create_schema_registry
+from ktui.adapters.records.filters.filter import Filter
+from ktui.adapters.records.search.topics import is_multi_topic
+from ktui.adapters.records.tail_spec import TailSpec
+from ktui.adapters.records.tail_start import EARLIEST, LastRecords, Start
+from ktui.tui.actions.command import CommandError
+from ktui.tui.console.settings import ConsoleSettings
 
 INITIAL_OFFSETS_BACK: Final = 20
 """The number of recent offsets per partition that are read at first, to show what the topic contains."""
@@ -49,7 +49,7 @@ def create_decoder(
     )
     masks = DeadLetterMasks(settings.mask_rules)
     if settings.is_for_visitor:
-        from ktui._adapters.dlq.visitor_masks import VisitorMasks
+        from ktui.adapters.dlq.visitor_masks import VisitorMasks
 
         masks = VisitorMasks(settings.mask_rules)
     return Decoder(registry, masks, schema_came, formats, settings.decoder_commands, samples=samples)

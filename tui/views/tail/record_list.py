@@ -2,16 +2,16 @@
 
 from __future__ import annotations
 
-from ktui._adapters.records.decoding.decoder import Decoder
-from ktui._adapters.records.record import Record
-from ktui._adapters.records.tail_snapshot import TailSnapshot
-from ktui._tui.console.state import ConsoleState
-from ktui._tui.views.tail.lines import RecordLines, TailLineFormatter, empty_list_message
-from ktui._tui.views.tail.record_text import RecordDisplayOptions
-from ktui._tui.views.tail.run import EMPTY_WINDOW, find_line_number, record_identity
-from ktui._tui.views.tail.schema_links import decoded_schemas
-from ktui._tui.views.tail.search_lines import SearchLineFormatter
-from ktui._tui.views.tail.split_pane import ListAndRecord, format_position
+from ktui.adapters.records.decoding.decoder import Decoder
+from ktui.adapters.records.record import Record
+from ktui.adapters.records.tail_snapshot import TailSnapshot
+from ktui.tui.console.state import ConsoleState
+from ktui.tui.views.tail.lines import RecordLines, TailLineFormatter, empty_list_message
+from ktui.tui.views.tail.record_text import RecordDisplayOptions
+from ktui.tui.views.tail.run import EMPTY_WINDOW, find_line_number, record_identity
+from ktui.tui.views.tail.schema_links import decoded_schemas
+from ktui.tui.views.tail.search_lines import SearchLineFormatter
+from ktui.tui.views.tail.split_pane import ListAndRecord, format_position
 
 
 class RecordList:

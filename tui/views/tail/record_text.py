@@ -6,22 +6,22 @@ from collections.abc import Iterator, Sequence
 from enum import StrEnum
 from typing import Final
 
-from ktui._adapters.common.decoded_text import DecodedText, RecordPart, TextForm
-from ktui._adapters.common.formats import counted
-from ktui._adapters.dlq.conventions import CONVENTIONS
-from ktui._adapters.records.decoding.decoder import Decoder
-from ktui._adapters.records.decoding.json_text import indent_json, is_json
-from ktui._adapters.records.decoding.plain import hex_lines, possible_forms, read_as
-from ktui._adapters.records.record import Record
-from ktui._adapters.records.tail_snapshot import TailSnapshot
-from ktui._frozen import frozen
-from ktui._tui.text.formats import age, size_with_unit
-from ktui._tui.text.labels import ABSENT
-from ktui._tui.text.sanitise import safe
-from ktui._tui.text.times import TimeFormatter
-from ktui._tui.views.tail.json_colours import highlight_json, unescape_unicode
-from ktui._widgets.text.cells import Line, TextRun, Tone
-from ktui._widgets.text.fitting import cell_width, head, text_width, wrap_line
+from ktui.adapters.common.decoded_text import DecodedText, RecordPart, TextForm
+from ktui.adapters.common.formats import counted
+from ktui.adapters.dlq.conventions import CONVENTIONS
+from ktui.adapters.records.decoding.decoder import Decoder
+from ktui.adapters.records.decoding.json_text import indent_json, is_json
+from ktui.adapters.records.decoding.plain import hex_lines, possible_forms, read_as
+from ktui.adapters.records.record import Record
+from ktui.adapters.records.tail_snapshot import TailSnapshot
+from ktui.frozen import frozen
+from ktui.tui.text.formats import age, size_with_unit
+from ktui.tui.text.labels import ABSENT
+from ktui.tui.text.sanitise import safe
+from ktui.tui.text.times import TimeFormatter
+from ktui.tui.views.tail.json_colours import highlight_json, unescape_unicode
+from ktui.widgets.text.cells import Line, TextRun, Tone
+from ktui.widgets.text.fitting import cell_width, head, text_width, wrap_line
 
 MAX_COPY_BYTES: Final = 64 << 10
 """The size of the largest value that can be copied. Terminals accept about this much through OSC 52."""

@@ -11,21 +11,21 @@ from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
 from textual.worker import Worker, WorkerState
 
-from ktui._adapters.common.errors import AdapterError
-from ktui._adapters.records.decoding.decoder import MAX_DECODE_BYTES, Decoder
-from ktui._adapters.records.decoding.formats import MAX_WHOLE_BYTES
-from ktui._adapters.records.record import Record
-from ktui._adapters.records.tail_snapshot import TailSnapshot
-from ktui._tui.actions.page_stack import Location, ScreenName
-from ktui._tui.actions.screens import NUMBERED
-from ktui._tui.console.state import ConsoleState
-from ktui._tui.text.header import header_segments
-from ktui._tui.text.sanitise import safe
-from ktui._tui.views.keys import KeyEntry
-from ktui._tui.views.messages import Navigate, TaskFailed
-from ktui._tui.views.tabs import ScreenTabs
-from ktui._tui.views.tail.export import export_records
-from ktui._tui.views.tail.record_text import (
+from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.records.decoding.decoder import MAX_DECODE_BYTES, Decoder
+from ktui.adapters.records.decoding.formats import MAX_WHOLE_BYTES
+from ktui.adapters.records.record import Record
+from ktui.adapters.records.tail_snapshot import TailSnapshot
+from ktui.tui.actions.page_stack import Location, ScreenName
+from ktui.tui.actions.screens import NUMBERED
+from ktui.tui.console.state import ConsoleState
+from ktui.tui.text.header import header_segments
+from ktui.tui.text.sanitise import safe
+from ktui.tui.views.keys import KeyEntry
+from ktui.tui.views.messages import Navigate, TaskFailed
+from ktui.tui.views.tabs import ScreenTabs
+from ktui.tui.views.tail.export import export_records
+from ktui.tui.views.tail.record_text import (
     INITIAL_VALUE_BYTES,
     MAX_VALUE_BYTES,
     RecordDisplayOptions,
@@ -36,14 +36,14 @@ from ktui._tui.views.tail.record_text import (
     sanitise_for_clipboard,
     value_to_copy,
 )
-from ktui._tui.views.tail.run import TailRun
-from ktui._tui.views.tail.schema_links import schema_location
-from ktui._widgets.bars.key_bar import KeyBar
-from ktui._widgets.bars.status_line import StatusLine
-from ktui._widgets.forms.dialog import SafeModalScreen
-from ktui._widgets.lines.lines_panel import LinesPanel
-from ktui._widgets.lines.segments import StatusSegment
-from ktui._widgets.text.cells import Line, TextRun, Tone
+from ktui.tui.views.tail.run import TailRun
+from ktui.tui.views.tail.schema_links import schema_location
+from ktui.widgets.bars.key_bar import KeyBar
+from ktui.widgets.bars.status_line import StatusLine
+from ktui.widgets.forms.dialog import SafeModalScreen
+from ktui.widgets.lines.lines_panel import LinesPanel
+from ktui.widgets.lines.segments import StatusSegment
+from ktui.widgets.text.cells import Line, TextRun, Tone
 
 MARGINS: Final = 3
 """The width taken by the scrollbar and one space on each side of the text."""

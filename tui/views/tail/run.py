@@ -8,17 +8,17 @@ from concurrent.futures import Future
 from dataclasses import replace
 from typing import TYPE_CHECKING, Final
 
-from ktui._adapters.common.errors import AdapterError
-from ktui._adapters.records.record import Record
-from ktui._adapters.records.running_tail import RunningTail
-from ktui._adapters.records.search.topics import is_multi_topic
-from ktui._adapters.records.tail_snapshot import TailSnapshot, TailState
-from ktui._adapters.records.tail_spec import TailSpec
-from ktui._adapters.records.tail_start import LastRecords, Start, StartOffsets
-from ktui._tui.console.feed import RecordSource
+from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.records.record import Record
+from ktui.adapters.records.running_tail import RunningTail
+from ktui.adapters.records.search.topics import is_multi_topic
+from ktui.adapters.records.tail_snapshot import TailSnapshot, TailState
+from ktui.adapters.records.tail_spec import TailSpec
+from ktui.adapters.records.tail_start import LastRecords, Start, StartOffsets
+from ktui.tui.console.feed import RecordSource
 
 if TYPE_CHECKING:
-    from ktui._adapters.records.reading.start import TailedCluster
+    from ktui.adapters.records.reading.start import TailedCluster
 
 FETCH_TIMEOUT_S = 15.0
 """The timeout for fetching a record or its neighbours."""
@@ -55,10 +55,10 @@ class TailRun:
         The reading code is imported here, on the feed's thread, so that the screen does not wait for it.
         """
         if is_multi_topic(self.spec.topic):
-            from ktui._adapters.records.search.start import start_search
+            from ktui.adapters.records.search.start import start_search
 
             return await start_search(cluster, self.spec, self._publish)
-        from ktui._adapters.records.reading.start import start_tail
+        from ktui.adapters.records.reading.start import start_tail
 
         return await start_tail(cluster, self.spec, self._publish)
 

@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Final
 
-from ktui._adapters.common.decoded_text import RecordPart, TextForm
-from ktui._adapters.records.decoding.decoder import Decoder
-from ktui._adapters.records.decoding.schemas import SchemaId
-from ktui._adapters.records.record import Record
-from ktui._tui.actions.page_stack import Location, ScreenName
+from ktui.adapters.common.decoded_text import RecordPart, TextForm
+from ktui.adapters.records.decoding.decoder import Decoder
+from ktui.adapters.records.decoding.schemas import SchemaId
+from ktui.adapters.records.record import Record
+from ktui.tui.actions.page_stack import Location, ScreenName
 
 _SCHEMA_FORMS: Final = frozenset({TextForm.AVRO, TextForm.PROTOBUF, TextForm.JSON_SCHEMA})
 

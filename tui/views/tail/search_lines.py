@@ -6,20 +6,20 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Final
 
-from ktui._adapters.records.record import Record
-from ktui._adapters.records.tail_snapshot import TailSnapshot, TailState
-from ktui._tui.lists.search_messages import (
+from ktui.adapters.records.record import Record
+from ktui.adapters.records.tail_snapshot import TailSnapshot, TailState
+from ktui.tui.lists.search_messages import (
     SINCE_WIDTH,
     describe_search_estimate,
     describe_search_scope,
     describe_topic_matches,
     format_time_delta,
 )
-from ktui._tui.text.names import short_name
-from ktui._tui.text.sanitise import safe
-from ktui._tui.views.tail.lines import TIME_WIDTH, TailLineFormatter
-from ktui._widgets.text.cells import Line, TextRun, Tone
-from ktui._widgets.text.fitting import cut_start, fit
+from ktui.tui.text.names import short_name
+from ktui.tui.text.sanitise import safe
+from ktui.tui.views.tail.lines import TIME_WIDTH, TailLineFormatter
+from ktui.widgets.text.cells import Line, TextRun, Tone
+from ktui.widgets.text.fitting import cut_start, fit
 
 _TOPIC: Final = "TOPIC"
 _OFFSET_MIN_WIDTH: Final = 110

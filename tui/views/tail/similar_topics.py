@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from typing import Final
 
-from ktui._adapters.cluster.model import ClusterSnapshot
-from ktui._adapters.common.formats import counted
-from ktui._tui.resources.topics import complete_topic_name
-from ktui._widgets.text.cells import Line, TextRun, Tone
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.common.formats import counted
+from ktui.tui.resources.topics import complete_topic_name
+from ktui.widgets.text.cells import Line, TextRun, Tone
 
 _MAX_LISTED: Final = 5
 

@@ -8,15 +8,15 @@ from textual.containers import Container, Vertical
 from textual.content import Content
 from textual.geometry import Size
 
-from ktui._adapters.common.formats import counted
-from ktui._adapters.records.record import Record
-from ktui._tui.text.sanitise import safe
-from ktui._tui.views.tail.record_text import RecordDisplayOptions, lines_below, lines_beside
-from ktui._widgets.lines.line_widget import Note
-from ktui._widgets.lines.lines_panel import LinesPanel
-from ktui._widgets.lines.tail_lines import GUTTER, TailLines
-from ktui._widgets.text.cells import Line
-from ktui._widgets.text.fitting import cut
+from ktui.adapters.common.formats import counted
+from ktui.adapters.records.record import Record
+from ktui.tui.text.sanitise import safe
+from ktui.tui.views.tail.record_text import RecordDisplayOptions, lines_below, lines_beside
+from ktui.widgets.lines.line_widget import Note
+from ktui.widgets.lines.lines_panel import LinesPanel
+from ktui.widgets.lines.tail_lines import GUTTER, TailLines
+from ktui.widgets.text.cells import Line
+from ktui.widgets.text.fitting import cut
 
 _BESIDE_MIN_WIDTH = 130
 """The terminal width from which the record is shown next to the list. Below it, the list needs the full width."""

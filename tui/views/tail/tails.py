@@ -8,13 +8,13 @@ from __future__ import annotations
 from collections.abc import Callable
 from dataclasses import replace
 
-from ktui._adapters.records.tail_spec import TailSpec
-from ktui._tui.console.state import ConsoleState
-from ktui._tui.text.sanitise import safe
-from ktui._tui.views.tail.background import TailSummary
-from ktui._tui.views.tail.run import TailRun
-from ktui._tui.views.view import View
-from ktui._widgets.text.cells import Line
+from ktui.adapters.records.tail_spec import TailSpec
+from ktui.tui.console.state import ConsoleState
+from ktui.tui.text.sanitise import safe
+from ktui.tui.views.tail.background import TailSummary
+from ktui.tui.views.tail.run import TailRun
+from ktui.tui.views.view import View
+from ktui.widgets.text.cells import Line
 
 
 class ConsoleTails:

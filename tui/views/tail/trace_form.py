@@ -8,24 +8,24 @@ from typing import Final
 
 from textual.widget import Widget
 
-from ktui._adapters.common.data_formats import DataFormat
-from ktui._adapters.common.decoded_text import RecordPart, TextForm
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.common.formats import counted
-from ktui._adapters.parsing.timestamps import format_timestamp_ms
-from ktui._adapters.records.decoding.decoder import Decoder
-from ktui._adapters.records.decoding.json_values import key_text
-from ktui._adapters.records.filters.traces import extract_traces
-from ktui._adapters.records.record import Record
-from ktui._adapters.records.search.topics import match_topics, split_topic_list
-from ktui._adapters.records.tail_start import EARLIEST, parse_start
-from ktui._tui.actions.page_stack import Location, ScreenName
-from ktui._tui.console.state import ConsoleState
-from ktui._tui.text.sanitise import safe
-from ktui._tui.text.times import MAX_TIMESTAMP_S
-from ktui._tui.views.messages import Navigate, Say
-from ktui._widgets.forms.form import FormScreen
-from ktui._widgets.forms.form_fields import FieldKind, FieldSpec
+from ktui.adapters.common.data_formats import DataFormat
+from ktui.adapters.common.decoded_text import RecordPart, TextForm
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.common.formats import counted
+from ktui.adapters.parsing.timestamps import format_timestamp_ms
+from ktui.adapters.records.decoding.decoder import Decoder
+from ktui.adapters.records.decoding.json_values import key_text
+from ktui.adapters.records.filters.traces import extract_traces
+from ktui.adapters.records.record import Record
+from ktui.adapters.records.search.topics import match_topics, split_topic_list
+from ktui.adapters.records.tail_start import EARLIEST, parse_start
+from ktui.tui.actions.page_stack import Location, ScreenName
+from ktui.tui.console.state import ConsoleState
+from ktui.tui.text.sanitise import safe
+from ktui.tui.text.times import MAX_TIMESTAMP_S
+from ktui.tui.views.messages import Navigate, Say
+from ktui.widgets.forms.form import FormScreen
+from ktui.widgets.forms.form_fields import FieldKind, FieldSpec
 
 LOOKBACK_MS: Final = 3_600_000
 """How long before the record the search starts by default, so that it also finds the record's origin."""

@@ -13,71 +13,71 @@ from textual.timer import Timer
 from textual.widget import Widget
 from textual.worker import Worker
 
-from ktui._adapters.common.data_formats import (
+from ktui.adapters.common.data_formats import (
     AUTO_FORMATS,
     RecordFormats,
 )
-from ktui._adapters.common.decoded_text import RecordPart
-from ktui._adapters.records.account import GapKind
-from ktui._adapters.records.filters.filter import MATCH_ALL, Filter
-from ktui._adapters.records.filters.parser import parse_filter
-from ktui._adapters.records.record import Record
-from ktui._adapters.records.search.topics import is_multi_topic
-from ktui._adapters.records.tail_snapshot import StopReason, TailSnapshot, TailState
-from ktui._adapters.records.tail_spec import TailSpec
-from ktui._adapters.records.tail_start import EARLIEST, Start, StartOffsets, parse_start
-from ktui._adapters.records.visitors import key_refusal, searches_keys
-from ktui._tui.actions.command import CommandError
-from ktui._tui.actions.page_stack import Location
-from ktui._tui.actions.selection import Selection
-from ktui._tui.console.state import ConsoleState
-from ktui._tui.resources.records import SelectedRecord
-from ktui._tui.screen_names import ScreenName
-from ktui._tui.subject import NO_SUBJECT, Kind, Subject
-from ktui._tui.text.sanitise import safe
-from ktui._tui.views.draw_throttle import DrawThrottle
-from ktui._tui.views.keys import RECORD_FILTER_KEY_HINTS
-from ktui._tui.views.messages import Navigate, Say
-from ktui._tui.views.pin_changed import PinChanged
-from ktui._tui.views.tail import lines as tail_lines
-from ktui._tui.views.tail import search_lines
-from ktui._tui.views.tail.filter_stack import FilterStack, key_filter
-from ktui._tui.views.tail.formats import FORMAT_COMMANDS, format_labels, with_format
-from ktui._tui.views.tail.queries import QueryRun, counting_by, query_labels
-from ktui._tui.views.tail.read_options import (
+from ktui.adapters.common.decoded_text import RecordPart
+from ktui.adapters.records.account import GapKind
+from ktui.adapters.records.filters.filter import MATCH_ALL, Filter
+from ktui.adapters.records.filters.parser import parse_filter
+from ktui.adapters.records.record import Record
+from ktui.adapters.records.search.topics import is_multi_topic
+from ktui.adapters.records.tail_snapshot import StopReason, TailSnapshot, TailState
+from ktui.adapters.records.tail_spec import TailSpec
+from ktui.adapters.records.tail_start import EARLIEST, Start, StartOffsets, parse_start
+from ktui.adapters.records.visitors import key_refusal, searches_keys
+from ktui.tui.actions.command import CommandError
+from ktui.tui.actions.page_stack import Location
+from ktui.tui.actions.selection import Selection
+from ktui.tui.console.state import ConsoleState
+from ktui.tui.resources.records import SelectedRecord
+from ktui.tui.screen_names import ScreenName
+from ktui.tui.subject import NO_SUBJECT, Kind, Subject
+from ktui.tui.text.sanitise import safe
+from ktui.tui.views.draw_throttle import DrawThrottle
+from ktui.tui.views.keys import RECORD_FILTER_KEY_HINTS
+from ktui.tui.views.messages import Navigate, Say
+from ktui.tui.views.pin_changed import PinChanged
+from ktui.tui.views.tail import lines as tail_lines
+from ktui.tui.views.tail import search_lines
+from ktui.tui.views.tail.filter_stack import FilterStack, key_filter
+from ktui.tui.views.tail.formats import FORMAT_COMMANDS, format_labels, with_format
+from ktui.tui.views.tail.queries import QueryRun, counting_by, query_labels
+from ktui.tui.views.tail.read_options import (
     create_decoder,
     default_start,
     parse_rate_limit,
     scale_rate_limit,
     with_filter,
 )
-from ktui._tui.views.tail.record_list import RecordList
-from ktui._tui.views.tail.record_text import (
+from ktui.tui.views.tail.record_list import RecordList
+from ktui.tui.views.tail.record_text import (
     MAX_COPY_BYTES,
     RecordDisplayOptions,
     sanitise_for_clipboard,
     value_to_copy,
 )
-from ktui._tui.views.tail.record_view import RecordCommand, RecordScreen
-from ktui._tui.views.tail.run import (
+from ktui.tui.views.tail.record_view import RecordCommand, RecordScreen
+from ktui.tui.views.tail.run import (
     EMPTY_WINDOW,
     HIDDEN_TIMEOUT_S,
     TailRun,
     can_restart_cheaply,
     resume_position,
 )
-from ktui._tui.views.tail.schema_links import schema_location
-from ktui._tui.views.tail.similar_topics import similar_topic_lines
-from ktui._tui.views.tail.split_pane import ListAndRecord
-from ktui._tui.views.tail.tails import ConsoleTails
-from ktui._tui.views.tail.trace_form import open_trace_form
-from ktui._tui.views.view import View
-from ktui._widgets.bars.status_line import StatusLine
-from ktui._widgets.lines.lines_panel import LinesPanel
-from ktui._widgets.lines.segments import StatusSegment
-from ktui._widgets.lines.tail_lines import TailLines
-from ktui._widgets.text.cells import Line, TextRun, Tone
-from ktui._widgets.text.fitting import cell_width
+from ktui.tui.views.tail.schema_links import schema_location
+from ktui.tui.views.tail.similar_topics import similar_topic_lines
+from ktui.tui.views.tail.split_pane import ListAndRecord
+from ktui.tui.views.tail.tails import ConsoleTails
+from ktui.tui.views.tail.trace_form import open_trace_form
+from ktui.tui.views.view import View
+from ktui.widgets.bars.status_line import StatusLine
+from ktui.widgets.lines.lines_panel import LinesPanel
+from ktui.widgets.lines.segments import StatusSegment
+from ktui.widgets.lines.tail_lines import TailLines
+from ktui.widgets.text.cells import Line, TextRun, Tone
+from ktui.widgets.text.fitting import cell_width
 
 
 class TailView(View):
@@ -705,8 +705,8 @@ class TailView(View):
         return True
 
     async def _export(self, spec: TailSpec, snapshot: TailSnapshot, *, as_csv: bool) -> None:
-        from ktui._tui.exports.new_files import last_export
-        from ktui._tui.views.tail.export_matches import export_matches
+        from ktui.tui.exports.new_files import last_export
+        from ktui.tui.views.tail.export_matches import export_matches
 
         if reminder := last_export().reminder():
             self.notify(safe(reminder), severity="warning", markup=False)

@@ -7,17 +7,17 @@ from typing import TYPE_CHECKING, Final
 
 from textual.widget import Widget
 
-from ktui._adapters.connectors.model import Connector, ConnectorsSnapshot
-from ktui._adapters.dlq.names import may_be_dead_letter_topic
-from ktui._tui.console.state import ConsoleState
-from ktui._tui.resources.dlq import SCREEN
-from ktui._tui.text.dlq import describe_dead_letter_topic
-from ktui._tui.text.sanitise import safe
-from ktui._tui.views.periodic_reader import PeriodicReader
-from ktui._widgets.text.cells import Line, TextRun, Tone
+from ktui.adapters.connectors.model import Connector, ConnectorsSnapshot
+from ktui.adapters.dlq.names import may_be_dead_letter_topic
+from ktui.tui.console.state import ConsoleState
+from ktui.tui.resources.dlq import SCREEN
+from ktui.tui.text.dlq import describe_dead_letter_topic
+from ktui.tui.text.sanitise import safe
+from ktui.tui.views.periodic_reader import PeriodicReader
+from ktui.widgets.text.cells import Line, TextRun, Tone
 
 if TYPE_CHECKING:
-    from ktui._adapters.live.connect import LiveCluster
+    from ktui.adapters.live.connect import LiveCluster
 
 PERIOD_S: Final = 60.0
 
@@ -44,7 +44,7 @@ class DeadLetterNote:
 
     async def _detect_source(self, cluster: LiveCluster) -> tuple[str, str | None]:
         """Return the current topic and the framework that wrote its newest dead letters, or None if there is none."""
-        from ktui._adapters.dlq.causes import (
+        from ktui.adapters.dlq.causes import (
             detect_dead_letter_writer,  # Imported on the feed's thread, so that the screen does not wait.
         )
 

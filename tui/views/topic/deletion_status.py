@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from typing import Final
 
-from ktui._adapters.cluster.deletions import find_deletion_blockers
-from ktui._adapters.cluster.model import ClusterSnapshot
-from ktui._adapters.cluster.topics import Topic
+from ktui.adapters.cluster.deletions import find_deletion_blockers
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.cluster.topics import Topic
 
 BEING_DELETED: Final = "being deleted"
 
@@ -25,7 +25,7 @@ def describe_deletion_blockers(topic: Topic, snapshot: ClusterSnapshot) -> str |
     blockers = find_deletion_blockers(topic, snapshot)
     reasons: list[str] = []
     if blockers.brokers:
-        from ktui._adapters.changes.topics.warnings import brokers_with_verb
+        from ktui.adapters.changes.topics.warnings import brokers_with_verb
 
         reasons.append(f"{brokers_with_verb(blockers.brokers)} down")
     if blockers.moving:

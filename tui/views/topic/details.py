@@ -8,15 +8,15 @@ from typing import TYPE_CHECKING, Final
 
 from textual.widget import Widget
 
-from ktui._adapters.cluster.model import ReadFailure
-from ktui._adapters.cluster.topics import Topic
-from ktui._adapters.common.errors import AdapterError
-from ktui._tui.console.state import ConsoleState
-from ktui._tui.views.periodic_reader import PeriodicReader
+from ktui.adapters.cluster.model import ReadFailure
+from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.common.errors import AdapterError
+from ktui.tui.console.state import ConsoleState
+from ktui.tui.views.periodic_reader import PeriodicReader
 
 if TYPE_CHECKING:
-    from ktui._adapters.live.connect import LiveCluster
-    from ktui._adapters.polling.topic_details import TopicDetails
+    from ktui.adapters.live.connect import LiveCluster
+    from ktui.adapters.polling.topic_details import TopicDetails
 
 PERIOD_S: Final = 5.0
 REQUEST_TIMEOUT_S: Final = 4.0
@@ -62,6 +62,6 @@ class DetailsReader:
         self._reader.refresh_if_due()
 
     async def _fetch_details(self, cluster: LiveCluster) -> TopicDetails:
-        from ktui._adapters.polling.topic_details import fetch_topic_details
+        from ktui.adapters.polling.topic_details import fetch_topic_details
 
         return await fetch_topic_details(cluster.pool, self._topic, timeout_s=REQUEST_TIMEOUT_S)

@@ -5,21 +5,21 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import Final
 
-from ktui._adapters.cluster.topics import TopicMap
-from ktui._adapters.groups.model import GroupDetail, GroupListing
-from ktui._adapters.groups.snapshot import GroupsSnapshot
-from ktui._tui.cells.derived_table import MainTable, exported_in_order, with_cells, with_value
-from ktui._tui.cells.group_attention import console_state_cell
-from ktui._tui.cells.group_cells import group_state
-from ktui._tui.cells.lag_cells import READING, catch_up_cell, status_cell
-from ktui._tui.cells.offline_lag import (
+from ktui.adapters.cluster.topics import TopicMap
+from ktui.adapters.groups.model import GroupDetail, GroupListing
+from ktui.adapters.groups.snapshot import GroupsSnapshot
+from ktui.tui.cells.derived_table import MainTable, exported_in_order, with_cells, with_value
+from ktui.tui.cells.group_attention import console_state_cell
+from ktui.tui.cells.group_cells import group_state
+from ktui.tui.cells.lag_cells import READING, catch_up_cell, status_cell
+from ktui.tui.cells.offline_lag import (
     offline_in,
 )
-from ktui._tui.cells.values import cell_value
-from ktui._tui.text.formats import UNKNOWN, number
-from ktui._tui.views.groups import rows as group_table
-from ktui._widgets.tables.rows import Row
-from ktui._widgets.text.cells import TextRun, Tone
+from ktui.tui.cells.values import cell_value
+from ktui.tui.text.formats import UNKNOWN, number
+from ktui.tui.views.groups import rows as group_table
+from ktui.widgets.tables.rows import Row
+from ktui.widgets.text.cells import TextRun, Tone
 
 _MAIN: Final = MainTable(group_table.COLUMNS)
 _STATUS: Final = _MAIN.column("state", key="status", title="STATUS", min_width=16)

@@ -8,17 +8,17 @@ from math import inf
 from operator import attrgetter
 from typing import Final
 
-from ktui._adapters.common.steps import Steps
-from ktui._adapters.timeline.changes import ChangeBlock
-from ktui._adapters.timeline.entries import TimelineEntry
-from ktui._adapters.timeline.event_group import EventGroup, TimelineSnapshot
-from ktui._adapters.timeline.kinds import BROKER_DOWN_KINDS, UNCLEAN, EventKind
-from ktui._tui.cells.values import time_cell
-from ktui._tui.lists.name_filter import NameFilter
-from ktui._tui.text.events import describe_entry, entry_tone, event_group_title, format_entry_time
-from ktui._tui.views.events.rows import EventTimeFormat
-from ktui._widgets.tables.rows import Row
-from ktui._widgets.text.cells import Align, ColumnSpec, TextRun, Tone
+from ktui.adapters.common.steps import Steps
+from ktui.adapters.timeline.changes import ChangeBlock
+from ktui.adapters.timeline.entries import TimelineEntry
+from ktui.adapters.timeline.event_group import EventGroup, TimelineSnapshot
+from ktui.adapters.timeline.kinds import BROKER_DOWN_KINDS, UNCLEAN, EventKind
+from ktui.tui.cells.values import time_cell
+from ktui.tui.lists.name_filter import NameFilter
+from ktui.tui.text.events import describe_entry, entry_tone, event_group_title, format_entry_time
+from ktui.tui.views.events.rows import EventTimeFormat
+from ktui.widgets.tables.rows import Row
+from ktui.widgets.text.cells import Align, ColumnSpec, TextRun, Tone
 
 COLUMNS: Final = (
     ColumnSpec("time", "TIME", 13),

@@ -5,15 +5,15 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, Final
 
-from ktui._adapters.common.decoded_text import RecordPart
-from ktui._adapters.records.key_stats.model import KeyShare
-from ktui._tui.text.formats import number
-from ktui._tui.text.key_stats import format_key, format_key_partitions, format_share
-from ktui._widgets.tables.rows import Row
-from ktui._widgets.text.cells import Align, ColumnSpec, TextRun, Tone
+from ktui.adapters.common.decoded_text import RecordPart
+from ktui.adapters.records.key_stats.model import KeyShare
+from ktui.tui.text.formats import number
+from ktui.tui.text.key_stats import format_key, format_key_partitions, format_share
+from ktui.widgets.tables.rows import Row
+from ktui.widgets.text.cells import Align, ColumnSpec, TextRun, Tone
 
 if TYPE_CHECKING:
-    from ktui._adapters.records.decoding.decoder import Decoder
+    from ktui.adapters.records.decoding.decoder import Decoder
 
 COLUMNS: Final = (
     ColumnSpec("share", "SHARE", 7, Align.RIGHT),

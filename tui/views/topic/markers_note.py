@@ -7,13 +7,13 @@ from typing import TYPE_CHECKING, Final
 
 from textual.widget import Widget
 
-from ktui._adapters.cluster.topics import Topic
-from ktui._tui.console.state import ConsoleState
-from ktui._tui.views.periodic_reader import PeriodicReader
-from ktui._widgets.text.cells import Line, TextRun, Tone
+from ktui.adapters.cluster.topics import Topic
+from ktui.tui.console.state import ConsoleState
+from ktui.tui.views.periodic_reader import PeriodicReader
+from ktui.widgets.text.cells import Line, TextRun, Tone
 
 if TYPE_CHECKING:
-    from ktui._adapters.live.connect import LiveCluster
+    from ktui.adapters.live.connect import LiveCluster
 
 _PERIOD_S: Final = 900.0
 """Topics rarely start or stop using transactions, and the response lists every producer of the last day."""
@@ -49,7 +49,7 @@ class MarkersNote:
 
     async def _check(self, cluster: LiveCluster) -> str | None:
         """Return the topic's name if it has recent markers."""
-        from ktui._adapters.polling.transaction_markers import has_recent_markers
+        from ktui.adapters.polling.transaction_markers import has_recent_markers
 
         topic = self._topic
         return topic.name if topic is not None and await has_recent_markers(cluster.pool, topic) else None

@@ -5,24 +5,24 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import Final
 
-from ktui._adapters.cluster.partitions import Partition, partition_at
-from ktui._adapters.cluster.problems.node_states import broker_health
-from ktui._adapters.cluster.topics import Topic
-from ktui._adapters.common.steps import Steps
-from ktui._adapters.rates.long_means import partition_share
-from ktui._adapters.rates.snapshot import RatesSnapshot
-from ktui._tui.console.state import ConsoleState
-from ktui._tui.lists.name_filter import NameFilter
-from ktui._tui.text.events import describe_entry, entry_tone
-from ktui._tui.text.formats import UNKNOWN, rate
-from ktui._tui.text.names import short_partition
-from ktui._tui.text.node_states import node_label, node_symbol
-from ktui._tui.text.past_traffic import backfilled_history
-from ktui._tui.text.sanitise import safe
-from ktui._tui.views.detailed_table import heading
-from ktui._tui.views.topic.history_rows import BATCH_SIZE, HistorySearch, describe_entry_cause
-from ktui._widgets.charts.area_chart import AreaData, area_chart
-from ktui._widgets.text.cells import Line, TextRun, Tone
+from ktui.adapters.cluster.partitions import Partition, partition_at
+from ktui.adapters.cluster.problems.node_states import broker_health
+from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.common.steps import Steps
+from ktui.adapters.rates.long_means import partition_share
+from ktui.adapters.rates.snapshot import RatesSnapshot
+from ktui.tui.console.state import ConsoleState
+from ktui.tui.lists.name_filter import NameFilter
+from ktui.tui.text.events import describe_entry, entry_tone
+from ktui.tui.text.formats import UNKNOWN, rate
+from ktui.tui.text.names import short_partition
+from ktui.tui.text.node_states import node_label, node_symbol
+from ktui.tui.text.past_traffic import backfilled_history
+from ktui.tui.text.sanitise import safe
+from ktui.tui.views.detailed_table import heading
+from ktui.tui.views.topic.history_rows import BATCH_SIZE, HistorySearch, describe_entry_cause
+from ktui.widgets.charts.area_chart import AreaData, area_chart
+from ktui.widgets.text.cells import Line, TextRun, Tone
 
 MIN_HEIGHT: Final = 4
 _MAX_EVENTS: Final = 5

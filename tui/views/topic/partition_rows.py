@@ -6,17 +6,17 @@ from collections.abc import Hashable
 from dataclasses import replace
 from typing import TYPE_CHECKING, Final
 
-from ktui._adapters.cluster.partitions import partition_at
-from ktui._adapters.cluster.topics import Topic
-from ktui._tui.cells import rates
-from ktui._tui.text.formats import UNKNOWN, ids
-from ktui._tui.views.partitions import rows as partitions
-from ktui._tui.views.partitions.rows import PartitionRowContext, partition_row
-from ktui._widgets.tables.rows import Row, cells_in_order
-from ktui._widgets.text.cells import Align, Cell, ColumnSpec, TextRun, Tone
+from ktui.adapters.cluster.partitions import partition_at
+from ktui.adapters.cluster.topics import Topic
+from ktui.tui.cells import rates
+from ktui.tui.text.formats import UNKNOWN, ids
+from ktui.tui.views.partitions import rows as partitions
+from ktui.tui.views.partitions.rows import PartitionRowContext, partition_row
+from ktui.widgets.tables.rows import Row, cells_in_order
+from ktui.widgets.text.cells import Align, Cell, ColumnSpec, TextRun, Tone
 
 if TYPE_CHECKING:
-    from ktui._adapters.polling.topic_details import TopicDetails
+    from ktui.adapters.polling.topic_details import TopicDetails
 
 _DETAIL_COLUMNS: Final = (
     ColumnSpec("end", "END", 14, Align.RIGHT, min_width=9, rank=2),

@@ -5,17 +5,17 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable
 from typing import TYPE_CHECKING, Final
 
-from ktui._adapters.transactions.verdict import TransactionStatus
-from ktui._tui.cells.values import time_cell
-from ktui._tui.text.formats import age, number
-from ktui._tui.text.open_transactions import describe_open_offsets
-from ktui._tui.text.sanitise import safe
-from ktui._tui.text.times import TimeFormatter
-from ktui._widgets.tables.rows import Row
-from ktui._widgets.text.cells import Align, ColumnSpec, TextRun, Tone
+from ktui.adapters.transactions.verdict import TransactionStatus
+from ktui.tui.cells.values import time_cell
+from ktui.tui.text.formats import age, number
+from ktui.tui.text.open_transactions import describe_open_offsets
+from ktui.tui.text.sanitise import safe
+from ktui.tui.text.times import TimeFormatter
+from ktui.widgets.tables.rows import Row
+from ktui.widgets.text.cells import Align, ColumnSpec, TextRun, Tone
 
 if TYPE_CHECKING:
-    from ktui._adapters.polling.topic_producers import TopicProducer
+    from ktui.adapters.polling.topic_producers import TopicProducer
 
 COLUMNS: Final = (
     ColumnSpec("producer", "PRODUCER", 10, Align.RIGHT),

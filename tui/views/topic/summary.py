@@ -5,24 +5,24 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Final
 
-from ktui._adapters.cluster.health import PartitionClass
-from ktui._adapters.cluster.model import ClusterSnapshot
-from ktui._adapters.cluster.problems.stalls import Stalls
-from ktui._adapters.cluster.stale_sizes import brokers_with_stale_sizes, has_stale_size
-from ktui._adapters.cluster.topics import Topic
-from ktui._adapters.common.formats import counted
-from ktui._adapters.rates.snapshot import EMPTY_RATES
-from ktui._tui.cells.byte_rates import format_byte_rate
-from ktui._tui.cells.rate_sparklines import span_label, sparkline
-from ktui._tui.cells.rates import RateRenderer
-from ktui._tui.text.formats import UNKNOWN, duration_ms, number, size_with_unit, spaced_rate, topic_id
-from ktui._tui.text.labels import CLASS_TONE, PARTITION_CLASS_LABELS, topic_health_text
-from ktui._tui.text.node_states import topic_stall_label
-from ktui._tui.text.read_failures import missing_value_text
-from ktui._tui.text.sanitise import safe
-from ktui._tui.views.brokers.rows import LOG_DIRECTORIES
-from ktui._tui.views.topic.deletion_status import describe_deletion
-from ktui._widgets.text.cells import Line, TextRun, Tone, line
+from ktui.adapters.cluster.health import PartitionClass
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.cluster.problems.stalls import Stalls
+from ktui.adapters.cluster.stale_sizes import brokers_with_stale_sizes, has_stale_size
+from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.common.formats import counted
+from ktui.adapters.rates.snapshot import EMPTY_RATES
+from ktui.tui.cells.byte_rates import format_byte_rate
+from ktui.tui.cells.rate_sparklines import span_label, sparkline
+from ktui.tui.cells.rates import RateRenderer
+from ktui.tui.text.formats import UNKNOWN, duration_ms, number, size_with_unit, spaced_rate, topic_id
+from ktui.tui.text.labels import CLASS_TONE, PARTITION_CLASS_LABELS, topic_health_text
+from ktui.tui.text.node_states import topic_stall_label
+from ktui.tui.text.read_failures import missing_value_text
+from ktui.tui.text.sanitise import safe
+from ktui.tui.views.brokers.rows import LOG_DIRECTORIES
+from ktui.tui.views.topic.deletion_status import describe_deletion
+from ktui.widgets.text.cells import Line, TextRun, Tone, line
 
 NO_RATES: Final = RateRenderer()
 

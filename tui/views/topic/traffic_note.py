@@ -4,14 +4,14 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from ktui._adapters.cluster.topics import Topic
-from ktui._adapters.rates.changes import SHOWN_S
-from ktui._tui.console.state import ConsoleState
-from ktui._tui.text.formats import UNKNOWN
-from ktui._tui.text.sanitise import safe
-from ktui._tui.text.traffic_changes import MARK_WIDTH, change_mark
-from ktui._tui.views.last_write_times import NO_RECORD, LastWrites
-from ktui._widgets.text.cells import Line, TextRun, Tone
+from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.rates.changes import SHOWN_S
+from ktui.tui.console.state import ConsoleState
+from ktui.tui.text.formats import UNKNOWN
+from ktui.tui.text.sanitise import safe
+from ktui.tui.text.traffic_changes import MARK_WIDTH, change_mark
+from ktui.tui.views.last_write_times import NO_RECORD, LastWrites
+from ktui.widgets.text.cells import Line, TextRun, Tone
 
 
 def traffic_lines(state: ConsoleState, topic: Topic, written: LastWrites) -> Iterator[Line]:

@@ -8,17 +8,17 @@ from typing import TYPE_CHECKING, Final
 
 from textual.widget import Widget
 
-from ktui._adapters.cluster.topics import Topic
-from ktui._adapters.topic_users.model import TopicUsers
-from ktui._adapters.topic_users.wording import gap_text, labels_by_relation
-from ktui._tui.console.state import ConsoleState
-from ktui._tui.text.formats import first_few
-from ktui._tui.text.sanitise import safe
-from ktui._tui.views.periodic_reader import PeriodicReader
-from ktui._widgets.text.cells import Line, TextRun, Tone
+from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.topic_users.model import TopicUsers
+from ktui.adapters.topic_users.wording import gap_text, labels_by_relation
+from ktui.tui.console.state import ConsoleState
+from ktui.tui.text.formats import first_few
+from ktui.tui.text.sanitise import safe
+from ktui.tui.views.periodic_reader import PeriodicReader
+from ktui.widgets.text.cells import Line, TextRun, Tone
 
 if TYPE_CHECKING:
-    from ktui._adapters.live.connect import LiveCluster
+    from ktui.adapters.live.connect import LiveCluster
 
 _PERIOD_S: Final = 60.0
 _MAX_NAMES: Final = 3
@@ -63,7 +63,7 @@ class UsersNote:
 
     async def _search(self, cluster: LiveCluster) -> TopicUsers:
         # Imported on the feed's thread, so that the screen does not wait.
-        from ktui._adapters.topic_users.quick import find_topic_users
+        from ktui.adapters.topic_users.quick import find_topic_users
 
         topic, snapshot = self._topic, self._state.snapshot
         names = frozenset(one.name for one in snapshot.topics)

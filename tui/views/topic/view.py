@@ -9,38 +9,38 @@ from typing import Final
 from textual import on
 from textual.widget import Widget
 
-from ktui._adapters.cluster.model import ReadFailure
-from ktui._adapters.cluster.topics import Topic
-from ktui._adapters.common.steps import Steps
-from ktui._adapters.groups.snapshot import GroupInterest
-from ktui._tui.actions.commands import BY_NAME
-from ktui._tui.actions.page_stack import Location
-from ktui._tui.actions.selection import Selection
-from ktui._tui.cells.rates import RateRenderer
-from ktui._tui.console.state import ConsoleState
-from ktui._tui.lists.name_filter import NameFilter
-from ktui._tui.lists.rebuild import IncrementalRebuilder
-from ktui._tui.subject import Kind, Subject
-from ktui._tui.text.sanitise import safe
-from ktui._tui.views.detailed_table import SPACER_HEIGHT, DetailPanel
-from ktui._tui.views.help_page import LEADER, REPLICAS, HelpPage
-from ktui._tui.views.last_writes import LastWriteReader
-from ktui._tui.views.overview.traffic import CLUSTER_SPARK_WIDTHS
-from ktui._tui.views.tabbed_view import TAB_STEPS, TabbedView
-from ktui._tui.views.topic.dead_letter_note import DeadLetterNote
-from ktui._tui.views.topic.details import DetailsReader
-from ktui._tui.views.topic.markers_note import MarkersNote
-from ktui._tui.views.topic.partition_details import MIN_HEIGHT, PartitionDetails
-from ktui._tui.views.topic.summary import summary_lines, title
-from ktui._tui.views.topic.tabs import TABS, TabContext, TopicTab
-from ktui._tui.views.topic.tabs.groups import GroupsTab
-from ktui._tui.views.topic.tabs.keys import KeysTab
-from ktui._tui.views.topic.tabs.partitions import PartitionsTab
-from ktui._tui.views.topic.traffic_note import traffic_lines
-from ktui._tui.views.topic.users_note import UsersNote
-from ktui._widgets.lines.lines_panel import LinesPanel
-from ktui._widgets.tables.big_table import HEADER_HEIGHT, BigTable
-from ktui._widgets.text.cells import Line, TextRun, Tone
+from ktui.adapters.cluster.model import ReadFailure
+from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.common.steps import Steps
+from ktui.adapters.groups.snapshot import GroupInterest
+from ktui.tui.actions.commands import BY_NAME
+from ktui.tui.actions.page_stack import Location
+from ktui.tui.actions.selection import Selection
+from ktui.tui.cells.rates import RateRenderer
+from ktui.tui.console.state import ConsoleState
+from ktui.tui.lists.name_filter import NameFilter
+from ktui.tui.lists.rebuild import IncrementalRebuilder
+from ktui.tui.subject import Kind, Subject
+from ktui.tui.text.sanitise import safe
+from ktui.tui.views.detailed_table import SPACER_HEIGHT, DetailPanel
+from ktui.tui.views.help_page import LEADER, REPLICAS, HelpPage
+from ktui.tui.views.last_writes import LastWriteReader
+from ktui.tui.views.overview.traffic import CLUSTER_SPARK_WIDTHS
+from ktui.tui.views.tabbed_view import TAB_STEPS, TabbedView
+from ktui.tui.views.topic.dead_letter_note import DeadLetterNote
+from ktui.tui.views.topic.details import DetailsReader
+from ktui.tui.views.topic.markers_note import MarkersNote
+from ktui.tui.views.topic.partition_details import MIN_HEIGHT, PartitionDetails
+from ktui.tui.views.topic.summary import summary_lines, title
+from ktui.tui.views.topic.tabs import TABS, TabContext, TopicTab
+from ktui.tui.views.topic.tabs.groups import GroupsTab
+from ktui.tui.views.topic.tabs.keys import KeysTab
+from ktui.tui.views.topic.tabs.partitions import PartitionsTab
+from ktui.tui.views.topic.traffic_note import traffic_lines
+from ktui.tui.views.topic.users_note import UsersNote
+from ktui.widgets.lines.lines_panel import LinesPanel
+from ktui.widgets.tables.big_table import HEADER_HEIGHT, BigTable
+from ktui.widgets.text.cells import Line, TextRun, Tone
 
 _FIXED_ROWS: Final = 3
 """The title, the gap below the summary, and the tab names."""

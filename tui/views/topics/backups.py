@@ -10,34 +10,34 @@ from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Final
 
-from ktui._adapters.backups.backup import (
+from ktui.adapters.backups.backup import (
     BackupOptions,
     BackupResult,
     backup_warnings,
     check_destination,
     default_file_name,
 )
-from ktui._adapters.backups.file_reader import file_stamp
-from ktui._adapters.backups.verification import Progress, VerifiedBackup, verify_backup
-from ktui._adapters.changes.backups import back_up_by_name, last_backup, track_backup
-from ktui._adapters.changes.operations.restore_topic import RestoreTopicOperation
-from ktui._adapters.changes.restores.request import RestoreTopic
-from ktui._adapters.client.connections.blocking.policy import Purpose, sending_as
-from ktui._adapters.common.errors import AdapterError, ConfigError
-from ktui._adapters.parsing.fields import Field, FieldTimeContext, parse_byte_rate, parse_path
-from ktui._tui.actions.selection import Selection
-from ktui._tui.dialogs.change_form import YES, input_spec, parse_fields
-from ktui._tui.dialogs.host import DialogHost
-from ktui._tui.dialogs.opening import show_change_form
-from ktui._tui.dialogs.progress_dialog import run_with_progress
-from ktui._tui.text.backups import backup_summary
-from ktui._tui.text.sanitise import safe
-from ktui._widgets.forms.confirm import Notice
-from ktui._widgets.forms.form import FormScreen, Values
-from ktui._widgets.text.cells import Line, TextRun, Tone, line
+from ktui.adapters.backups.file_reader import file_stamp
+from ktui.adapters.backups.verification import Progress, VerifiedBackup, verify_backup
+from ktui.adapters.changes.backups import back_up_by_name, last_backup, track_backup
+from ktui.adapters.changes.operations.restore_topic import RestoreTopicOperation
+from ktui.adapters.changes.restores.request import RestoreTopic
+from ktui.adapters.client.connections.blocking.policy import Purpose, sending_as
+from ktui.adapters.common.errors import AdapterError, ConfigError
+from ktui.adapters.parsing.fields import Field, FieldTimeContext, parse_byte_rate, parse_path
+from ktui.tui.actions.selection import Selection
+from ktui.tui.dialogs.change_form import YES, input_spec, parse_fields
+from ktui.tui.dialogs.host import DialogHost
+from ktui.tui.dialogs.opening import show_change_form
+from ktui.tui.dialogs.progress_dialog import run_with_progress
+from ktui.tui.text.backups import backup_summary
+from ktui.tui.text.sanitise import safe
+from ktui.widgets.forms.confirm import Notice
+from ktui.widgets.forms.form import FormScreen, Values
+from ktui.widgets.text.cells import Line, TextRun, Tone, line
 
 if TYPE_CHECKING:
-    from ktui._adapters.live.connect import LiveCluster
+    from ktui.adapters.live.connect import LiveCluster
 
 _FILE: Final = Field("file", "File", read=parse_path, is_needed=True, hint="a new file")
 _RATE: Final = Field(

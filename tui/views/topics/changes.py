@@ -7,46 +7,46 @@ import contextlib
 from collections.abc import Awaitable, Callable, Mapping
 from typing import TYPE_CHECKING, Final, TypeVar
 
-from ktui._adapters.changes.admin import TopicDefaults
-from ktui._adapters.changes.batch import batch_or_single
-from ktui._adapters.changes.change import Change
-from ktui._adapters.changes.executor import ChangePaths
-from ktui._adapters.changes.operations.alter_configs import build_config_change
-from ktui._adapters.changes.topic_spec import CreateTopic, to_broker_value
-from ktui._adapters.changes.topics.bulk import MAX_BULK_TOPICS
-from ktui._adapters.changes.topics.configs import ConfigOwner, read_configs
-from ktui._adapters.changes.topics.definition import newest_backup, newest_definition
-from ktui._adapters.client.connections.blocking.policy import Purpose
-from ktui._adapters.client.requests.config_values import ConfigResourceType, ConfigValue
-from ktui._adapters.common.errors import AdapterError, NotSupportedError
-from ktui._adapters.parsing.fields import Field
-from ktui._tui.actions.page_stack import Location, ScreenName
-from ktui._tui.actions.selection import Selection
-from ktui._tui.console.feed_calls import run_on_feed
-from ktui._tui.console.state import ConsoleState
-from ktui._tui.dialogs.change_form import input_spec
-from ktui._tui.dialogs.form_flow import run_form_flow
-from ktui._tui.dialogs.host import PREFETCH_TIMEOUT_S, DialogHost, show_change
-from ktui._tui.dialogs.records.produce_form import ProduceForm
-from ktui._tui.resources.brokers import SelectedBroker
-from ktui._tui.resources.groups import SelectedGroup
-from ktui._tui.text.sanitise import safe
-from ktui._tui.tty.terminal import is_served
-from ktui._tui.views.messages import Navigate, TopicGone
-from ktui._tui.views.topics.backups import ask_backup_directory, offer_restore
-from ktui._tui.views.topics.create_topic import CreateTopicForm, SourceTopic
-from ktui._tui.views.topics.delete_topic import DeleteTopicDialog, DeleteTopicsDialog
-from ktui._tui.views.topics.edit_config import (
+from ktui.adapters.changes.admin import TopicDefaults
+from ktui.adapters.changes.batch import batch_or_single
+from ktui.adapters.changes.change import Change
+from ktui.adapters.changes.executor import ChangePaths
+from ktui.adapters.changes.operations.alter_configs import build_config_change
+from ktui.adapters.changes.topic_spec import CreateTopic, to_broker_value
+from ktui.adapters.changes.topics.bulk import MAX_BULK_TOPICS
+from ktui.adapters.changes.topics.configs import ConfigOwner, read_configs
+from ktui.adapters.changes.topics.definition import newest_backup, newest_definition
+from ktui.adapters.client.connections.blocking.policy import Purpose
+from ktui.adapters.client.requests.config_values import ConfigResourceType, ConfigValue
+from ktui.adapters.common.errors import AdapterError, NotSupportedError
+from ktui.adapters.parsing.fields import Field
+from ktui.tui.actions.page_stack import Location, ScreenName
+from ktui.tui.actions.selection import Selection
+from ktui.tui.console.feed_calls import run_on_feed
+from ktui.tui.console.state import ConsoleState
+from ktui.tui.dialogs.change_form import input_spec
+from ktui.tui.dialogs.form_flow import run_form_flow
+from ktui.tui.dialogs.host import PREFETCH_TIMEOUT_S, DialogHost, show_change
+from ktui.tui.dialogs.records.produce_form import ProduceForm
+from ktui.tui.resources.brokers import SelectedBroker
+from ktui.tui.resources.groups import SelectedGroup
+from ktui.tui.text.sanitise import safe
+from ktui.tui.tty.terminal import is_served
+from ktui.tui.views.messages import Navigate, TopicGone
+from ktui.tui.views.topics.backups import ask_backup_directory, offer_restore
+from ktui.tui.views.topics.create_topic import CreateTopicForm, SourceTopic
+from ktui.tui.views.topics.delete_topic import DeleteTopicDialog, DeleteTopicsDialog
+from ktui.tui.views.topics.edit_config import (
     RESET,
     EditConfigForm,
     complete_config_name,
     parse_extra_configs,
 )
-from ktui._widgets.forms.form import FormScreen
-from ktui._widgets.text.cells import TextRun, Tone, line
+from ktui.widgets.forms.form import FormScreen
+from ktui.widgets.text.cells import TextRun, Tone, line
 
 if TYPE_CHECKING:
-    from ktui._adapters.live.connect import LiveCluster
+    from ktui.adapters.live.connect import LiveCluster
 
 T = TypeVar("T")
 POLL_INTERVAL_S: Final = 0.05
@@ -270,7 +270,7 @@ async def _fetch_source_topic(state: ConsoleState, like: str | None) -> SourceTo
     topic = None if like is None else state.newest.topics.get(like)
     if topic is None:
         return None
-    from ktui._adapters.polling.topic_details import fetch_topic_details
+    from ktui.adapters.polling.topic_details import fetch_topic_details
 
     try:
         details = await asyncio.wait_for(

@@ -7,25 +7,25 @@ from typing import ClassVar
 
 from textual import on
 
-from ktui._adapters.cluster.topics import TopicMap
-from ktui._adapters.common.formats import counted
-from ktui._adapters.common.steps import Steps
-from ktui._adapters.rates.changes import Changes
-from ktui._adapters.rates.snapshot import RatesSnapshot
-from ktui._tui.actions.page_stack import Location, ScreenName
-from ktui._tui.cells.rates import RATE
-from ktui._tui.console.state import ConsoleState
-from ktui._tui.lists.name_filter import NameFilter
-from ktui._tui.lists.query import Query
-from ktui._tui.resources.records import tail_filter
-from ktui._tui.text.formats import number
-from ktui._tui.text.sanitise import safe
-from ktui._tui.views.help_page import HelpPage
-from ktui._tui.views.messages import Navigate
-from ktui._tui.views.topics.view import TopicsView
-from ktui._widgets.tables.big_table import BigTable
-from ktui._widgets.tables.rows import RowModel
-from ktui._widgets.text.cells import Line, TextRun, Tone
+from ktui.adapters.cluster.topics import TopicMap
+from ktui.adapters.common.formats import counted
+from ktui.adapters.common.steps import Steps
+from ktui.adapters.rates.changes import Changes
+from ktui.adapters.rates.snapshot import RatesSnapshot
+from ktui.tui.actions.page_stack import Location, ScreenName
+from ktui.tui.cells.rates import RATE
+from ktui.tui.console.state import ConsoleState
+from ktui.tui.lists.name_filter import NameFilter
+from ktui.tui.lists.query import Query
+from ktui.tui.resources.records import tail_filter
+from ktui.tui.text.formats import number
+from ktui.tui.text.sanitise import safe
+from ktui.tui.views.help_page import HelpPage
+from ktui.tui.views.messages import Navigate
+from ktui.tui.views.topics.view import TopicsView
+from ktui.widgets.tables.big_table import BigTable
+from ktui.widgets.tables.rows import RowModel
+from ktui.widgets.text.cells import Line, TextRun, Tone
 
 
 class TopicChoice(TopicsView):

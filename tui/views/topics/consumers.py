@@ -5,21 +5,21 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Final, NamedTuple
 
-from ktui._adapters.cluster.topics import Topic
-from ktui._adapters.common.formats import and_more
-from ktui._adapters.common.steps import Steps
-from ktui._adapters.connectors.model import CONNECT_NOT_CONFIGURED, SINK, ConnectorsSnapshot
-from ktui._adapters.groups.model import GroupDetail, LagStatus
-from ktui._adapters.groups.snapshot import EMPTY_GROUPS, GroupsSnapshot
-from ktui._adapters.problems.model import Problem, ProblemKind, Severity
-from ktui._adapters.problems.tracker import NOT_CHECKED, ProblemsSnapshot
-from ktui._tui.cells.lag_cells import is_late
-from ktui._tui.cells.names import names_or_count
-from ktui._tui.lists.relations import has_all_group_offsets
-from ktui._tui.problems.descriptions import SEVERITY_SIGN, SEVERITY_TONE
-from ktui._tui.text.formats import UNKNOWN
-from ktui._tui.text.sanitise import safe
-from ktui._widgets.text.cells import Cell, TextRun, Tone
+from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.common.formats import and_more
+from ktui.adapters.common.steps import Steps
+from ktui.adapters.connectors.model import CONNECT_NOT_CONFIGURED, SINK, ConnectorsSnapshot
+from ktui.adapters.groups.model import GroupDetail, LagStatus
+from ktui.adapters.groups.snapshot import EMPTY_GROUPS, GroupsSnapshot
+from ktui.adapters.problems.model import Problem, ProblemKind, Severity
+from ktui.adapters.problems.tracker import NOT_CHECKED, ProblemsSnapshot
+from ktui.tui.cells.lag_cells import is_late
+from ktui.tui.cells.names import names_or_count
+from ktui.tui.lists.relations import has_all_group_offsets
+from ktui.tui.problems.descriptions import SEVERITY_SIGN, SEVERITY_TONE
+from ktui.tui.text.formats import UNKNOWN
+from ktui.tui.text.sanitise import safe
+from ktui.widgets.text.cells import Cell, TextRun, Tone
 
 NO_GROUP: Final = "none"
 MAX_NAMES: Final = 4

@@ -8,42 +8,42 @@ from typing import TYPE_CHECKING, Any, ClassVar, Final
 
 from textual.binding import Binding, BindingType
 
-from ktui._adapters.changes.admin import TopicDefaults
-from ktui._adapters.changes.plan import ChangeOutcome, ChangeProgress
-from ktui._adapters.changes.shell import format_create_command
-from ktui._adapters.changes.topic_spec import CreateTopic
-from ktui._adapters.changes.topics.create_fields import (
+from ktui.adapters.changes.admin import TopicDefaults
+from ktui.adapters.changes.plan import ChangeOutcome, ChangeProgress
+from ktui.adapters.changes.shell import format_create_command
+from ktui.adapters.changes.topic_spec import CreateTopic
+from ktui.adapters.changes.topics.create_fields import (
     CREATE_FIELDS,
     DEDICATED_CONFIG_FIELDS,
     MIN_ISR,
     POLICIES,
 )
-from ktui._adapters.changes.topics.warnings import create_warnings
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.client.requests.config_values import ConfigValue
-from ktui._adapters.cluster.cordons import is_cordoned
-from ktui._adapters.cluster.fenced import fenced_brokers
-from ktui._adapters.cluster.min_isr import min_isr_strictness
-from ktui._adapters.cluster.model import BrokerState, ClusterSnapshot, Mode
-from ktui._adapters.cluster.topics import Topic
-from ktui._adapters.common.errors import AdapterError, NoResponseError
-from ktui._frozen import frozen
-from ktui._tui.cells.partition_cells import BrokerStates
-from ktui._tui.console.feed_calls import run_on_feed
-from ktui._tui.console.state import ConsoleState
-from ktui._tui.dialogs.change_form import input_spec
-from ktui._tui.dialogs.config_help import config_help_text
-from ktui._tui.dialogs.quota_notice import QuotaNotice
-from ktui._tui.text.formats import UNKNOWN, duration_ms
-from ktui._tui.text.sanitise import safe
-from ktui._tui.views.topics import new_topic
-from ktui._widgets.forms.form import TALL_TERMINAL_ROWS, FormOutcome, FormScreen
-from ktui._widgets.forms.form_fields import FieldSpec
-from ktui._widgets.forms.inputs import LinesInput
-from ktui._widgets.text.cells import Line, TextRun, Tone, line
+from ktui.adapters.changes.topics.warnings import create_warnings
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.requests.config_values import ConfigValue
+from ktui.adapters.cluster.cordons import is_cordoned
+from ktui.adapters.cluster.fenced import fenced_brokers
+from ktui.adapters.cluster.min_isr import min_isr_strictness
+from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, Mode
+from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.common.errors import AdapterError, NoResponseError
+from ktui.frozen import frozen
+from ktui.tui.cells.partition_cells import BrokerStates
+from ktui.tui.console.feed_calls import run_on_feed
+from ktui.tui.console.state import ConsoleState
+from ktui.tui.dialogs.change_form import input_spec
+from ktui.tui.dialogs.config_help import config_help_text
+from ktui.tui.dialogs.quota_notice import QuotaNotice
+from ktui.tui.text.formats import UNKNOWN, duration_ms
+from ktui.tui.text.sanitise import safe
+from ktui.tui.views.topics import new_topic
+from ktui.widgets.forms.form import TALL_TERMINAL_ROWS, FormOutcome, FormScreen
+from ktui.widgets.forms.form_fields import FieldSpec
+from ktui.widgets.forms.inputs import LinesInput
+from ktui.widgets.text.cells import Line, TextRun, Tone, line
 
 if TYPE_CHECKING:
-    from ktui._adapters.live.connect import LiveCluster
+    from ktui.adapters.live.connect import LiveCluster
 
 
 _DEFAULT: Final = "broker default"

@@ -8,18 +8,18 @@ from typing import ClassVar, Final
 
 from textual.binding import Binding, BindingType
 
-from ktui._adapters.changes.operations.delete_topics import DeleteTopics, write_warnings
-from ktui._adapters.changes.plan import ChangePlan, TopicImpact
-from ktui._adapters.changes.topic_spec import DeleteTopic
-from ktui._adapters.cluster.stale_sizes import brokers_with_stale_sizes, has_stale_size
-from ktui._adapters.common.formats import counted
-from ktui._tui.console.state import ConsoleState
-from ktui._tui.dialogs.change_dialog import ChangeDialog
-from ktui._tui.dialogs.change_plan import refusal_lines, target_line, warning_lines
-from ktui._tui.text.formats import UNKNOWN, age, number, rate, size_with_unit
-from ktui._tui.text.sanitise import safe
-from ktui._tui.tty.terminal import is_served
-from ktui._widgets.text.cells import Line, TextRun, Tone, line
+from ktui.adapters.changes.operations.delete_topics import DeleteTopics, write_warnings
+from ktui.adapters.changes.plan import ChangePlan, TopicImpact
+from ktui.adapters.changes.topic_spec import DeleteTopic
+from ktui.adapters.cluster.stale_sizes import brokers_with_stale_sizes, has_stale_size
+from ktui.adapters.common.formats import counted
+from ktui.tui.console.state import ConsoleState
+from ktui.tui.dialogs.change_dialog import ChangeDialog
+from ktui.tui.dialogs.change_plan import refusal_lines, target_line, warning_lines
+from ktui.tui.text.formats import UNKNOWN, age, number, rate, size_with_unit
+from ktui.tui.text.sanitise import safe
+from ktui.tui.tty.terminal import is_served
+from ktui.widgets.text.cells import Line, TextRun, Tone, line
 
 _MAX_CLOCK_SKEW_S: Final = 60.0
 

@@ -5,21 +5,21 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from typing import Final
 
-from ktui._adapters.changes.admin import TopicDefaults
-from ktui._adapters.changes.groups.readers import ReadingGroup, consumer_warnings
-from ktui._adapters.changes.plan import ChangePlan, TopicImpact
-from ktui._adapters.changes.registry import operation_for
-from ktui._adapters.changes.topic_spec import DeleteTopic
-from ktui._adapters.cluster.topics import Topic
-from ktui._adapters.groups.model import total_lag
-from ktui._adapters.groups.snapshot import GroupsSnapshot
-from ktui._tui.actions.selection import Selection
-from ktui._tui.console.state import ConsoleState
-from ktui._tui.dialogs.host import DialogHost
-from ktui._tui.views.topics.create_topic import CreateTopicForm
-from ktui._tui.views.topics.delete_topic import DeleteTopicDialog
-from ktui._widgets.forms.form import FormOutcome
-from ktui._widgets.text.cells import TextRun, Tone, line
+from ktui.adapters.changes.admin import TopicDefaults
+from ktui.adapters.changes.groups.readers import ReadingGroup, consumer_warnings
+from ktui.adapters.changes.plan import ChangePlan, TopicImpact
+from ktui.adapters.changes.registry import operation_for
+from ktui.adapters.changes.topic_spec import DeleteTopic
+from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.groups.model import total_lag
+from ktui.adapters.groups.snapshot import GroupsSnapshot
+from ktui.tui.actions.selection import Selection
+from ktui.tui.console.state import ConsoleState
+from ktui.tui.dialogs.host import DialogHost
+from ktui.tui.views.topics.create_topic import CreateTopicForm
+from ktui.tui.views.topics.delete_topic import DeleteTopicDialog
+from ktui.widgets.forms.form import FormOutcome
+from ktui.widgets.text.cells import TextRun, Tone, line
 
 _LAST_STEP: Final = "The demo stops here, because it is a recording."
 _NO_COMMAND: Final = "The demo copies no command, because it would run on your default cluster."

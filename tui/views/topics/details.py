@@ -8,42 +8,42 @@ from datetime import tzinfo
 from itertools import islice, zip_longest
 from typing import Final
 
-from ktui._adapters.cluster.health import ALL_HEALTHY
-from ktui._adapters.cluster.model import DiskSizes
-from ktui._adapters.cluster.partitions import partition_at
-from ktui._adapters.cluster.topics import Topic, TopicMap
-from ktui._adapters.common.formats import counted
-from ktui._adapters.connectors.model import CONNECT_NOT_CONFIGURED, SINK, ConnectorsSnapshot
-from ktui._adapters.dlq.names import has_dead_letter_name
-from ktui._adapters.groups.snapshot import EMPTY_GROUPS, GroupsSnapshot
-from ktui._frozen import frozen
-from ktui._tui.cells.offline_lag import (
+from ktui.adapters.cluster.health import ALL_HEALTHY
+from ktui.adapters.cluster.model import DiskSizes
+from ktui.adapters.cluster.partitions import partition_at
+from ktui.adapters.cluster.topics import Topic, TopicMap
+from ktui.adapters.common.formats import counted
+from ktui.adapters.connectors.model import CONNECT_NOT_CONFIGURED, SINK, ConnectorsSnapshot
+from ktui.adapters.dlq.names import has_dead_letter_name
+from ktui.adapters.groups.snapshot import EMPTY_GROUPS, GroupsSnapshot
+from ktui.frozen import frozen
+from ktui.tui.cells.offline_lag import (
     OFFLINE_SYMBOL,
 )
-from ktui._tui.cells.partition_cells import BrokerStates
-from ktui._tui.cells.partition_lines import partition_lines
-from ktui._tui.cells.rate_sparklines import with_span
-from ktui._tui.cells.rates import OF_PARTITIONS, RateRenderer, shared_scale_max
-from ktui._tui.lists.partition_health import unhealthy_partition_indexes
-from ktui._tui.text.formats import UNKNOWN, first_few, number
-from ktui._tui.text.past_traffic import backfilled_history
-from ktui._tui.text.sanitise import safe
-from ktui._tui.views.detailed_table import heading
-from ktui._tui.views.last_write_times import LastWrites
-from ktui._tui.views.overview.traffic import SPANS_S
-from ktui._tui.views.partitions import rows as partition_rows
-from ktui._tui.views.small_charts import chart_gap_s, chart_span_s
-from ktui._tui.views.topic import group_rows
-from ktui._tui.views.topics.consumers import UNKNOWN_CONSUMERS, ConsumerIndex, TopicConsumer
-from ktui._tui.views.topics.rows import retention_label
-from ktui._widgets.charts.area_chart import AreaData, area_chart
-from ktui._widgets.charts.chart_axes import short_number
-from ktui._widgets.charts.sparklines import Glyphs
-from ktui._widgets.tables.columns import lay_out
-from ktui._widgets.tables.rows import Row, cells_in_order
-from ktui._widgets.tables.table_lines import GUTTER, clip_lookalikes, header_line, row_runs
-from ktui._widgets.text.cells import ColumnSpec, Line, TextRun, Tone
-from ktui._widgets.text.fitting import fit_line
+from ktui.tui.cells.partition_cells import BrokerStates
+from ktui.tui.cells.partition_lines import partition_lines
+from ktui.tui.cells.rate_sparklines import with_span
+from ktui.tui.cells.rates import OF_PARTITIONS, RateRenderer, shared_scale_max
+from ktui.tui.lists.partition_health import unhealthy_partition_indexes
+from ktui.tui.text.formats import UNKNOWN, first_few, number
+from ktui.tui.text.past_traffic import backfilled_history
+from ktui.tui.text.sanitise import safe
+from ktui.tui.views.detailed_table import heading
+from ktui.tui.views.last_write_times import LastWrites
+from ktui.tui.views.overview.traffic import SPANS_S
+from ktui.tui.views.partitions import rows as partition_rows
+from ktui.tui.views.small_charts import chart_gap_s, chart_span_s
+from ktui.tui.views.topic import group_rows
+from ktui.tui.views.topics.consumers import UNKNOWN_CONSUMERS, ConsumerIndex, TopicConsumer
+from ktui.tui.views.topics.rows import retention_label
+from ktui.widgets.charts.area_chart import AreaData, area_chart
+from ktui.widgets.charts.chart_axes import short_number
+from ktui.widgets.charts.sparklines import Glyphs
+from ktui.widgets.tables.columns import lay_out
+from ktui.widgets.tables.rows import Row, cells_in_order
+from ktui.widgets.tables.table_lines import GUTTER, clip_lookalikes, header_line, row_runs
+from ktui.widgets.text.cells import ColumnSpec, Line, TextRun, Tone
+from ktui.widgets.text.fitting import fit_line
 
 MAX_UNHEALTHY_SCANNED: Final = 1_000
 """The maximum number of unhealthy partitions that are searched for the worst ones."""

@@ -7,16 +7,16 @@ from collections.abc import Collection, Mapping, Sequence
 from dataclasses import replace
 from typing import Final
 
-from ktui._adapters.changes.topic_spec import parse_configs, to_broker_value
-from ktui._adapters.changes.topics.configs import SETTINGS, ConfigOwner
-from ktui._adapters.client.requests.config_values import ConfigResourceType, ConfigType, ConfigValue
-from ktui._adapters.common.errors import ConfigError
-from ktui._tui.dialogs.change_form import input_spec
-from ktui._tui.dialogs.config_help import config_help_text
-from ktui._tui.text.sanitise import safe
-from ktui._widgets.forms.form import FormScreen, Values
-from ktui._widgets.forms.form_fields import FieldKind, FieldSpec
-from ktui._widgets.text.cells import TextRun, Tone, line
+from ktui.adapters.changes.topic_spec import parse_configs, to_broker_value
+from ktui.adapters.changes.topics.configs import SETTINGS, ConfigOwner
+from ktui.adapters.client.requests.config_values import ConfigResourceType, ConfigType, ConfigValue
+from ktui.adapters.common.errors import ConfigError
+from ktui.tui.dialogs.change_form import input_spec
+from ktui.tui.dialogs.config_help import config_help_text
+from ktui.tui.text.sanitise import safe
+from ktui.widgets.forms.form import FormScreen, Values
+from ktui.widgets.forms.form_fields import FieldKind, FieldSpec
+from ktui.widgets.text.cells import TextRun, Tone, line
 
 SET: Final = "set"
 SEVERAL: Final = "set several configs"

@@ -5,13 +5,13 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Final
 
-from ktui._adapters.changes.operations.create_topic import CreateTopicOperation
-from ktui._adapters.changes.topic_spec import CreateTopic
-from ktui._adapters.cluster.model import ClusterSnapshot
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.parsing.fields import FieldTimeContext
-from ktui._tui.dialogs.change_form import parse_fields, parse_form
-from ktui._tui.text.sanitise import safe
+from ktui.adapters.changes.operations.create_topic import CreateTopicOperation
+from ktui.adapters.changes.topic_spec import CreateTopic
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.parsing.fields import FieldTimeContext
+from ktui.tui.dialogs.change_form import parse_fields, parse_form
+from ktui.tui.text.sanitise import safe
 
 _CREATE: Final = CreateTopicOperation()
 _NO_TIME: Final = FieldTimeContext(lambda: 0)

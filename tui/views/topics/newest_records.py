@@ -9,21 +9,21 @@ from typing import TYPE_CHECKING, Final
 
 from textual.widget import Widget
 
-from ktui._adapters.cluster.topics import Topic
-from ktui._adapters.common.data_formats import (
+from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.common.data_formats import (
     AUTO_FORMATS,
 )
-from ktui._adapters.common.errors import AdapterError
-from ktui._tui.console.state import ConsoleState
-from ktui._tui.text.formats import number
-from ktui._tui.text.sanitise import safe
-from ktui._tui.views.periodic_reader import PeriodicReader
-from ktui._widgets.text.cells import Line, TextRun, Tone
+from ktui.adapters.common.errors import AdapterError
+from ktui.tui.console.state import ConsoleState
+from ktui.tui.text.formats import number
+from ktui.tui.text.sanitise import safe
+from ktui.tui.views.periodic_reader import PeriodicReader
+from ktui.widgets.text.cells import Line, TextRun, Tone
 
 if TYPE_CHECKING:
-    from ktui._adapters.live.connect import LiveCluster
-    from ktui._adapters.records.decoding.decoder import Decoder
-    from ktui._adapters.records.reading.newest import RecentRecords
+    from ktui.adapters.live.connect import LiveCluster
+    from ktui.adapters.records.decoding.decoder import Decoder
+    from ktui.adapters.records.reading.newest import RecentRecords
 
 SETTLE_DELAY_S: Final = 0.5
 """How long the cursor must stay on a topic before its records are read."""
@@ -91,9 +91,9 @@ class NewestRecords:
         The reading and decoding code is imported here, on the feed's thread, so that the screen does not wait
         for it.
         """
-        from ktui._adapters.records.reading.newest import fetch_recent_records
+        from ktui.adapters.records.reading.newest import fetch_recent_records
 
-        import_module("ktui._tui.views.tail.lines")
+        import_module("ktui.tui.views.tail.lines")
         topic, previous = self._settled_topic, self._result
         if topic is None:
             raise AdapterError("the selection changed")
@@ -119,10 +119,10 @@ class NewestRecords:
         head = (_INDENT, title, TextRun(f"{coverage}  ", Tone.MUTED))
         if not result.records:
             return ((*head, TextRun("none found", Tone.MUTED)),)
-        from ktui._adapters.records.decoding.format_sample import sample_records
-        from ktui._tui.views.tail.json_columns import JsonColumns
-        from ktui._tui.views.tail.lines import TailLineFormatter
-        from ktui._tui.views.tail.read_options import create_decoder
+        from ktui.adapters.records.decoding.format_sample import sample_records
+        from ktui.tui.views.tail.json_columns import JsonColumns
+        from ktui.tui.views.tail.lines import TailLineFormatter
+        from ktui.tui.views.tail.read_options import create_decoder
 
         self._decoder = self._decoder or create_decoder(self._state.settings, self._changed, AUTO_FORMATS)
         self._decoder.samples = sample_records(result.records[0].topic, result.records)

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from typing import Final
 
-from ktui._adapters.rates.changes import Changes
-from ktui._adapters.rates.snapshot import CACHED_BUSIEST, RatesSnapshot
-from ktui._lower_bound import LowerBound
-from ktui._tui.cells.rates import rate_sort_key
-from ktui._tui.lists.steady_order import SteadyOrder
+from ktui.adapters.rates.changes import Changes
+from ktui.adapters.rates.snapshot import CACHED_BUSIEST, RatesSnapshot
+from ktui.lower_bound import LowerBound
+from ktui.tui.cells.rates import rate_sort_key
+from ktui.tui.lists.steady_order import SteadyOrder
 
 _MAX_FIRST: Final = 8
 """The number of changed topics that go to the top, which leaves room for the busiest ones. Stops always do."""

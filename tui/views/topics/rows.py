@@ -8,43 +8,43 @@ from functools import lru_cache
 from typing import Final, NamedTuple, Protocol
 from weakref import WeakKeyDictionary
 
-from ktui._adapters.cluster.model import ClusterSnapshot
-from ktui._adapters.cluster.partition_states import are_all_ok
-from ktui._adapters.cluster.problems.spare_replicas import has_no_spare_replica, topics_without_spare_replica
-from ktui._adapters.cluster.problems.stalls import Stalls
-from ktui._adapters.cluster.stale_sizes import brokers_with_stale_sizes, has_stale_size
-from ktui._adapters.cluster.topics import Topic, TopicChunk, TopicMap
-from ktui._adapters.problems.model import ProblemKind, ProblemSubject, problem_key
-from ktui._adapters.problems.tracker import NOT_CHECKED, ProblemsSnapshot
-from ktui._adapters.rates.long_means import bytes_per_day
-from ktui._adapters.rates.snapshot import EMPTY_RATES, RatesSnapshot
-from ktui._frozen import frozen
-from ktui._tui.cells import rates
-from ktui._tui.cells.at_risk import muted
-from ktui._tui.cells.byte_rates import bytes_cell
-from ktui._tui.cells.names import topic_names
-from ktui._tui.cells.rates import RateRenderer
-from ktui._tui.cells.values import size_cell
-from ktui._tui.lists.name_order import NameOrder, count_names_before
-from ktui._tui.lists.ordering import LIMIT
-from ktui._tui.lists.selection import TopicSelector
-from ktui._tui.lists.slices import run_steps_sync
-from ktui._tui.lists.topic_order import OrderedTopics, SortKey, health_sort_key, sort_topics
-from ktui._tui.text.formats import UNKNOWN, duration_ms, number, size
-from ktui._tui.text.partition_states import topic_state_text
-from ktui._tui.text.read_failures import missing_value_text
-from ktui._tui.text.sanitise import safe
-from ktui._tui.text.stale_figures import marked_if_stale
-from ktui._tui.text.traffic_changes import SHORT_MARK_WIDTH, change_mark, mark_width_within
-from ktui._tui.views.brokers.rows import LOG_DIRECTORIES
-from ktui._tui.views.last_write_times import NO_LAST_WRITES, LastWrites
-from ktui._tui.views.topic.deletion_status import BEING_DELETED, describe_deletion
-from ktui._tui.views.topics.consumers import UNKNOWN_CONSUMERS, ConsumerIndex
-from ktui._widgets.tables.names import NamedRows, NameParts
-from ktui._widgets.tables.reused_rows import ReusableRows
-from ktui._widgets.tables.row_cells import NotedCell
-from ktui._widgets.tables.rows import Row, cells_in_order
-from ktui._widgets.text.cells import Align, Cell, ColumnSpec, Line, TextRun, Tone, as_line, line
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.cluster.partition_states import are_all_ok
+from ktui.adapters.cluster.problems.spare_replicas import has_no_spare_replica, topics_without_spare_replica
+from ktui.adapters.cluster.problems.stalls import Stalls
+from ktui.adapters.cluster.stale_sizes import brokers_with_stale_sizes, has_stale_size
+from ktui.adapters.cluster.topics import Topic, TopicChunk, TopicMap
+from ktui.adapters.problems.model import ProblemKind, ProblemSubject, problem_key
+from ktui.adapters.problems.tracker import NOT_CHECKED, ProblemsSnapshot
+from ktui.adapters.rates.long_means import bytes_per_day
+from ktui.adapters.rates.snapshot import EMPTY_RATES, RatesSnapshot
+from ktui.frozen import frozen
+from ktui.tui.cells import rates
+from ktui.tui.cells.at_risk import muted
+from ktui.tui.cells.byte_rates import bytes_cell
+from ktui.tui.cells.names import topic_names
+from ktui.tui.cells.rates import RateRenderer
+from ktui.tui.cells.values import size_cell
+from ktui.tui.lists.name_order import NameOrder, count_names_before
+from ktui.tui.lists.ordering import LIMIT
+from ktui.tui.lists.selection import TopicSelector
+from ktui.tui.lists.slices import run_steps_sync
+from ktui.tui.lists.topic_order import OrderedTopics, SortKey, health_sort_key, sort_topics
+from ktui.tui.text.formats import UNKNOWN, duration_ms, number, size
+from ktui.tui.text.partition_states import topic_state_text
+from ktui.tui.text.read_failures import missing_value_text
+from ktui.tui.text.sanitise import safe
+from ktui.tui.text.stale_figures import marked_if_stale
+from ktui.tui.text.traffic_changes import SHORT_MARK_WIDTH, change_mark, mark_width_within
+from ktui.tui.views.brokers.rows import LOG_DIRECTORIES
+from ktui.tui.views.last_write_times import NO_LAST_WRITES, LastWrites
+from ktui.tui.views.topic.deletion_status import BEING_DELETED, describe_deletion
+from ktui.tui.views.topics.consumers import UNKNOWN_CONSUMERS, ConsumerIndex
+from ktui.widgets.tables.names import NamedRows, NameParts
+from ktui.widgets.tables.reused_rows import ReusableRows
+from ktui.widgets.tables.row_cells import NotedCell
+from ktui.widgets.tables.rows import Row, cells_in_order
+from ktui.widgets.text.cells import Align, Cell, ColumnSpec, Line, TextRun, Tone, as_line, line
 
 MIN_NAME_WIDTH: Final = 18
 SINGLE_REPLICA_LABEL: Final = "RF 1"

@@ -11,12 +11,12 @@ from dataclasses import replace
 from functools import lru_cache
 from typing import Final
 
-from ktui._tui.cells.rates import IN_TABLES, NUMBER_WIDTH, RATE, SparkWidths
-from ktui._tui.views.topics.rows import TopicColumnWidths, columns
-from ktui._widgets.tables.columns import GAP, lay_out_with
-from ktui._widgets.tables.name_layout import LONG_NAME, READABLE_WIDTH
-from ktui._widgets.tables.table_lines import GUTTER
-from ktui._widgets.text.cells import ColumnSpec
+from ktui.tui.cells.rates import IN_TABLES, NUMBER_WIDTH, RATE, SparkWidths
+from ktui.tui.views.topics.rows import TopicColumnWidths, columns
+from ktui.widgets.tables.columns import GAP, lay_out_with
+from ktui.widgets.tables.name_layout import LONG_NAME, READABLE_WIDTH
+from ktui.widgets.tables.table_lines import GUTTER
+from ktui.widgets.text.cells import ColumnSpec
 
 _LEAST: Final = SparkWidths(12, 13, 16)
 _STANDARD_TERMINAL: Final = 80

@@ -9,46 +9,46 @@ from typing import ClassVar, Final
 
 from textual import on
 
-from ktui._adapters.cluster.partition_states import has_problem, lasting_stalls
-from ktui._adapters.cluster.topics import Topic, TopicMap
-from ktui._adapters.common.steps import Steps
-from ktui._adapters.groups.first_read import unread_groups
-from ktui._adapters.groups.snapshot import NO_INTEREST, GroupInterest
-from ktui._adapters.rates.changes import SHOWN_S, Changes
-from ktui._adapters.rates.long_means import has_traffic_left_window
-from ktui._adapters.rates.snapshot import CACHED_BUSIEST, RatesSnapshot
-from ktui._tui.actions.page_stack import Location, ScreenName
-from ktui._tui.actions.selection import Selection
-from ktui._tui.cells.at_risk import is_outage
-from ktui._tui.cells.partition_cells import BrokerStates
-from ktui._tui.cells.rate_sparklines import past_start, span_s, with_span
-from ktui._tui.cells.rates import RATE, SHARED_SCALE_TOPICS
-from ktui._tui.console.state import ConsoleState
-from ktui._tui.lists.cached_order import CachedOrder
-from ktui._tui.lists.offline_traffic import find_interrupted_topics
-from ktui._tui.lists.ordering import LIMIT, KeyOrder
-from ktui._tui.lists.partition_name import named_partition
-from ktui._tui.lists.selection import TopicSelector
-from ktui._tui.lists.topic_order import OrderedTopics, sort_topics
-from ktui._tui.subject import Kind, Subject, subject_of
-from ktui._tui.text.formats import number
-from ktui._tui.text.sanitise import safe
-from ktui._tui.text.traffic_changes import leading_changes
-from ktui._tui.text.verdict import NO_TOPICS
-from ktui._tui.views.detailed_table import DetailedTableView
-from ktui._tui.views.help_page import HEALTH, HelpPage
-from ktui._tui.views.last_writes import LastWriteReader
-from ktui._tui.views.messages import Navigate
-from ktui._tui.views.overview.traffic import recent_activity_changes
-from ktui._tui.views.topics import rows
-from ktui._tui.views.topics.consumers import ConsumerIndex, ConsumerIndexer
-from ktui._tui.views.topics.details import TopicDetailContext, topic_lines
-from ktui._tui.views.topics.newest_records import NewestRecords
-from ktui._tui.views.topics.rate_ranks import RateRanks
-from ktui._tui.views.topics.spark_room import fitting_spark_width, keeping_optional_columns
-from ktui._widgets.tables.big_table import BigTable
-from ktui._widgets.tables.rows import RowModel
-from ktui._widgets.text.cells import ColumnSpec, Line, TextRun, Tone
+from ktui.adapters.cluster.partition_states import has_problem, lasting_stalls
+from ktui.adapters.cluster.topics import Topic, TopicMap
+from ktui.adapters.common.steps import Steps
+from ktui.adapters.groups.first_read import unread_groups
+from ktui.adapters.groups.snapshot import NO_INTEREST, GroupInterest
+from ktui.adapters.rates.changes import SHOWN_S, Changes
+from ktui.adapters.rates.long_means import has_traffic_left_window
+from ktui.adapters.rates.snapshot import CACHED_BUSIEST, RatesSnapshot
+from ktui.tui.actions.page_stack import Location, ScreenName
+from ktui.tui.actions.selection import Selection
+from ktui.tui.cells.at_risk import is_outage
+from ktui.tui.cells.partition_cells import BrokerStates
+from ktui.tui.cells.rate_sparklines import past_start, span_s, with_span
+from ktui.tui.cells.rates import RATE, SHARED_SCALE_TOPICS
+from ktui.tui.console.state import ConsoleState
+from ktui.tui.lists.cached_order import CachedOrder
+from ktui.tui.lists.offline_traffic import find_interrupted_topics
+from ktui.tui.lists.ordering import LIMIT, KeyOrder
+from ktui.tui.lists.partition_name import named_partition
+from ktui.tui.lists.selection import TopicSelector
+from ktui.tui.lists.topic_order import OrderedTopics, sort_topics
+from ktui.tui.subject import Kind, Subject, subject_of
+from ktui.tui.text.formats import number
+from ktui.tui.text.sanitise import safe
+from ktui.tui.text.traffic_changes import leading_changes
+from ktui.tui.text.verdict import NO_TOPICS
+from ktui.tui.views.detailed_table import DetailedTableView
+from ktui.tui.views.help_page import HEALTH, HelpPage
+from ktui.tui.views.last_writes import LastWriteReader
+from ktui.tui.views.messages import Navigate
+from ktui.tui.views.overview.traffic import recent_activity_changes
+from ktui.tui.views.topics import rows
+from ktui.tui.views.topics.consumers import ConsumerIndex, ConsumerIndexer
+from ktui.tui.views.topics.details import TopicDetailContext, topic_lines
+from ktui.tui.views.topics.newest_records import NewestRecords
+from ktui.tui.views.topics.rate_ranks import RateRanks
+from ktui.tui.views.topics.spark_room import fitting_spark_width, keeping_optional_columns
+from ktui.widgets.tables.big_table import BigTable
+from ktui.widgets.tables.rows import RowModel
+from ktui.widgets.text.cells import ColumnSpec, Line, TextRun, Tone
 
 _RATE_COLUMNS: Final = (RATE, "bytes", "day")
 BUSIEST: Final = "busiest"

@@ -5,17 +5,17 @@ from __future__ import annotations
 from collections.abc import Callable, Hashable, Iterator
 from typing import Final
 
-from ktui._adapters.cluster.topic_names import OFFSETS_TOPIC
-from ktui._adapters.common.formats import counted
-from ktui._adapters.transactions.model import PartitionTransaction
-from ktui._adapters.transactions.verdict import TransactionStatus
-from ktui._tui.cells.names import names_or_count
-from ktui._tui.cells.values import text_cell
-from ktui._tui.text.formats import age, number
-from ktui._tui.text.sanitise import safe
-from ktui._tui.text.transactions import format_groups, format_transactional_id, verdict_reason
-from ktui._widgets.tables.rows import Row
-from ktui._widgets.text.cells import Align, ColumnSpec, Line, TextRun, Tone
+from ktui.adapters.cluster.topic_names import OFFSETS_TOPIC
+from ktui.adapters.common.formats import counted
+from ktui.adapters.transactions.model import PartitionTransaction
+from ktui.adapters.transactions.verdict import TransactionStatus
+from ktui.tui.cells.names import names_or_count
+from ktui.tui.cells.values import text_cell
+from ktui.tui.text.formats import age, number
+from ktui.tui.text.sanitise import safe
+from ktui.tui.text.transactions import format_groups, format_transactional_id, verdict_reason
+from ktui.widgets.tables.rows import Row
+from ktui.widgets.text.cells import Align, ColumnSpec, Line, TextRun, Tone
 
 COLUMNS: Final = (
     ColumnSpec("partition", "PARTITION", 24, grow=True, min_width=16, holds_names=True),

@@ -9,28 +9,28 @@ from typing import ClassVar, Final
 
 from textual import on
 
-from ktui._adapters.cluster.model import ReadFailure
-from ktui._adapters.common.formats import counted
-from ktui._adapters.common.steps import Steps, step_chunks
-from ktui._adapters.transactions.model import TRANSACTIONS, PartitionTransaction, TransactionsSnapshot
-from ktui._adapters.transactions.verdict import MOST_SERIOUS_FIRST, TransactionStatus
-from ktui._tui.actions.commands import BY_NAME, how_to_run
-from ktui._tui.actions.page_stack import Location, ScreenName
-from ktui._tui.actions.selection import Selection
-from ktui._tui.console.state import ConsoleState
-from ktui._tui.resources.transactions import SelectedTransaction
-from ktui._tui.subject import NO_SUBJECT, Kind, Subject, partition_subject, subject_of
-from ktui._tui.text.formats import number
-from ktui._tui.text.sanitise import safe
-from ktui._tui.views.detailed_table import DetailedTableView, heading
-from ktui._tui.views.help_page import HelpPage
-from ktui._tui.views.messages import Navigate
-from ktui._tui.views.periodic_reader import PeriodicReader
-from ktui._tui.views.transactions import rows
-from ktui._widgets.tables.big_table import BigTable
-from ktui._widgets.tables.rows import Row, RowModel, TupleModel
-from ktui._widgets.text.cells import Line, TextRun, Tone
-from ktui._widgets.text.fitting import wrap_line
+from ktui.adapters.cluster.model import ReadFailure
+from ktui.adapters.common.formats import counted
+from ktui.adapters.common.steps import Steps, step_chunks
+from ktui.adapters.transactions.model import TRANSACTIONS, PartitionTransaction, TransactionsSnapshot
+from ktui.adapters.transactions.verdict import MOST_SERIOUS_FIRST, TransactionStatus
+from ktui.tui.actions.commands import BY_NAME, how_to_run
+from ktui.tui.actions.page_stack import Location, ScreenName
+from ktui.tui.actions.selection import Selection
+from ktui.tui.console.state import ConsoleState
+from ktui.tui.resources.transactions import SelectedTransaction
+from ktui.tui.subject import NO_SUBJECT, Kind, Subject, partition_subject, subject_of
+from ktui.tui.text.formats import number
+from ktui.tui.text.sanitise import safe
+from ktui.tui.views.detailed_table import DetailedTableView, heading
+from ktui.tui.views.help_page import HelpPage
+from ktui.tui.views.messages import Navigate
+from ktui.tui.views.periodic_reader import PeriodicReader
+from ktui.tui.views.transactions import rows
+from ktui.widgets.tables.big_table import BigTable
+from ktui.widgets.tables.rows import Row, RowModel, TupleModel
+from ktui.widgets.text.cells import Line, TextRun, Tone
+from ktui.widgets.text.fitting import wrap_line
 
 PERIOD_S: Final = 10.0
 _REST_FACTOR: Final = 20.0

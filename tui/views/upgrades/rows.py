@@ -5,13 +5,13 @@ from __future__ import annotations
 from collections.abc import Hashable, Iterator
 from typing import Final, NamedTuple
 
-from ktui._adapters.upgrades.findings import Finding, FindingSeverity, UpgradeReport
-from ktui._adapters.upgrades.route import Step
-from ktui._tui.text.sanitise import safe
-from ktui._tui.text.upgrade import describe_reversibility, feature_changes, step_instructions
-from ktui._widgets.tables.rows import Row
-from ktui._widgets.text.cells import ColumnSpec, Line, TextRun, Tone
-from ktui._widgets.text.fitting import wrap_line
+from ktui.adapters.upgrades.findings import Finding, FindingSeverity, UpgradeReport
+from ktui.adapters.upgrades.route import Step
+from ktui.tui.text.sanitise import safe
+from ktui.tui.text.upgrade import describe_reversibility, feature_changes, step_instructions
+from ktui.widgets.tables.rows import Row
+from ktui.widgets.text.cells import ColumnSpec, Line, TextRun, Tone
+from ktui.widgets.text.fitting import wrap_line
 
 COLUMNS: Final = (
     ColumnSpec("step", "STEP", 4),

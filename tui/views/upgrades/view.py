@@ -9,35 +9,35 @@ from typing import TYPE_CHECKING, ClassVar, Final
 
 from textual import on
 
-from ktui._adapters.changes.shell import format_ktui_command
-from ktui._adapters.cluster.model import ReadFailure
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.common.steps import Steps
-from ktui._adapters.upgrades.check import UpgradeCheck
-from ktui._adapters.upgrades.findings import UpgradeReport
-from ktui._adapters.upgrades.levels import NEWEST, parse_release
-from ktui._tui.actions.page_stack import Location
-from ktui._tui.actions.selection import Selection
-from ktui._tui.console.state import ConsoleState
-from ktui._tui.resources.cluster import SelectedRelease
-from ktui._tui.text.formats import age
-from ktui._tui.text.sanitise import safe
-from ktui._tui.text.upgrade import describe_cluster_state, describe_readiness
-from ktui._tui.views.detailed_table import DetailedTableView
-from ktui._tui.views.help_page import HelpPage
-from ktui._tui.views.messages import Say
-from ktui._tui.views.periodic_reader import PeriodicReader
-from ktui._tui.views.upgrades import rows
-from ktui._widgets.forms.confirm import Notice
-from ktui._widgets.lines.lines_panel import LinesPanel
-from ktui._widgets.tables.big_table import BigTable
-from ktui._widgets.tables.rows import RowModel, TupleModel
-from ktui._widgets.text.cells import Line, TextRun, Tone, plain
+from ktui.adapters.changes.shell import format_ktui_command
+from ktui.adapters.cluster.model import ReadFailure
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.common.steps import Steps
+from ktui.adapters.upgrades.check import UpgradeCheck
+from ktui.adapters.upgrades.findings import UpgradeReport
+from ktui.adapters.upgrades.levels import NEWEST, parse_release
+from ktui.tui.actions.page_stack import Location
+from ktui.tui.actions.selection import Selection
+from ktui.tui.console.state import ConsoleState
+from ktui.tui.resources.cluster import SelectedRelease
+from ktui.tui.text.formats import age
+from ktui.tui.text.sanitise import safe
+from ktui.tui.text.upgrade import describe_cluster_state, describe_readiness
+from ktui.tui.views.detailed_table import DetailedTableView
+from ktui.tui.views.help_page import HelpPage
+from ktui.tui.views.messages import Say
+from ktui.tui.views.periodic_reader import PeriodicReader
+from ktui.tui.views.upgrades import rows
+from ktui.widgets.forms.confirm import Notice
+from ktui.widgets.lines.lines_panel import LinesPanel
+from ktui.widgets.tables.big_table import BigTable
+from ktui.widgets.tables.rows import RowModel, TupleModel
+from ktui.widgets.text.cells import Line, TextRun, Tone, plain
 
 if TYPE_CHECKING:
     from textual.widget import Widget
 
-    from ktui._adapters.live.connect import LiveCluster
+    from ktui.adapters.live.connect import LiveCluster
 
 PERIOD_S: Final = 30.0
 RESTS: Final = 20.0

@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable
 from typing import Final
 
-from ktui._adapters.acls.model import ScramUser, quote_if_padded
-from ktui._tui.text.formats import number
-from ktui._tui.text.sanitise import safe
-from ktui._widgets.tables.rows import Row
-from ktui._widgets.text.cells import ColumnSpec, TextRun, Tone
+from ktui.adapters.acls.model import ScramUser, quote_if_padded
+from ktui.tui.text.formats import number
+from ktui.tui.text.sanitise import safe
+from ktui.widgets.tables.rows import Row
+from ktui.widgets.text.cells import ColumnSpec, TextRun, Tone
 
 USER_COLUMNS: Final = (
     ColumnSpec("user", "USER", 30, grow=True, min_width=16, holds_names=True),

@@ -5,18 +5,18 @@ from __future__ import annotations
 from collections.abc import Hashable, Mapping
 from typing import TYPE_CHECKING, ClassVar, Final
 
-from ktui._adapters.acls.model import ScramUser
-from ktui._adapters.acls.queries import fetch_users
-from ktui._tui.actions.selection import Selection
-from ktui._tui.resources.users import SelectedUser
-from ktui._tui.subject import Kind, Subject, subject_of
-from ktui._tui.views.acls.access_view import AccessView
-from ktui._tui.views.help_page import HelpPage
-from ktui._tui.views.users import rows
-from ktui._widgets.tables.rows import Row
+from ktui.adapters.acls.model import ScramUser
+from ktui.adapters.acls.queries import fetch_users
+from ktui.tui.actions.selection import Selection
+from ktui.tui.resources.users import SelectedUser
+from ktui.tui.subject import Kind, Subject, subject_of
+from ktui.tui.views.acls.access_view import AccessView
+from ktui.tui.views.help_page import HelpPage
+from ktui.tui.views.users import rows
+from ktui.widgets.tables.rows import Row
 
 if TYPE_CHECKING:
-    from ktui._adapters.live.connect import LiveCluster
+    from ktui.adapters.live.connect import LiveCluster
 
 _USER_COMMANDS: Final = frozenset({"edit-config", "set-password", "delete", "delete-user"})
 

@@ -6,31 +6,31 @@ import contextlib
 import time
 from typing import Final
 
-from ktui._adapters.changes.evidence import ChangeEvidence
-from ktui._adapters.changes.operation import ApplyContext
-from ktui._adapters.changes.reassignments.batched.cluster_watch import ClusterView, read_topics, read_view
-from ktui._adapters.changes.reassignments.batched.ending import with_rollback
-from ktui._adapters.changes.reassignments.batched.journal import CANCEL_COMMAND, MoveJournal, MoveState
-from ktui._adapters.changes.reassignments.batched.journal_file import (
+from ktui.adapters.changes.evidence import ChangeEvidence
+from ktui.adapters.changes.operation import ApplyContext
+from ktui.adapters.changes.reassignments.batched.cluster_watch import ClusterView, read_topics, read_view
+from ktui.adapters.changes.reassignments.batched.ending import with_rollback
+from ktui.adapters.changes.reassignments.batched.journal import CANCEL_COMMAND, MoveJournal, MoveState
+from ktui.adapters.changes.reassignments.batched.journal_file import (
     JournalFile,
     JournalLockedError,
     open_journal,
     stop_request,
 )
-from ktui._adapters.changes.reassignments.batched.outcome import order_notes, throttle_obstacle
-from ktui._adapters.changes.reassignments.batched.replica_order import restore_order
-from ktui._adapters.changes.reassignments.batched.requests import cancel_moves
-from ktui._adapters.changes.reassignments.batched.throttles import RunThrottles
-from ktui._adapters.changes.reassignments.batched.verdicts import (
+from ktui.adapters.changes.reassignments.batched.outcome import order_notes, throttle_obstacle
+from ktui.adapters.changes.reassignments.batched.replica_order import restore_order
+from ktui.adapters.changes.reassignments.batched.requests import cancel_moves
+from ktui.adapters.changes.reassignments.batched.throttles import RunThrottles
+from ktui.adapters.changes.reassignments.batched.verdicts import (
     find_partition,
     has_caught_up,
     is_same_topic,
     name_partitions,
 )
-from ktui._adapters.common.errors import AdapterError
-from ktui._adapters.common.formats import counted
-from ktui._adapters.common.request_errors import PreconditionError
-from ktui._adapters.placement.model import Move
+from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.common.formats import counted
+from ktui.adapters.common.request_errors import PreconditionError
+from ktui.adapters.placement.model import Move
 
 _CANCELLED: Final = "the run was cancelled"
 _STOP_WAIT_FACTOR: Final = 4

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from ktui._adapters.changes.reassignments.batched.journal import CANCEL_COMMAND, RESUME_COMMAND
+from ktui.adapters.changes.reassignments.batched.journal import CANCEL_COMMAND, RESUME_COMMAND
 
 
 def how_to_continue() -> str:

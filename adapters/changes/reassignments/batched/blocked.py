@@ -9,14 +9,14 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
 
-from ktui._adapters.changes.reassignments.batched.cluster_watch import ClusterView
-from ktui._adapters.changes.reassignments.batched.journal import CANCEL_COMMAND, Baseline
-from ktui._adapters.changes.reassignments.batched.verdicts import find_partition, has_caught_up
-from ktui._adapters.changes.topics.warnings import brokers_with_verb
-from ktui._adapters.client.types import TopicDescription, TopicPartition
-from ktui._adapters.common.formats import counted
-from ktui._adapters.placement.model import Move
-from ktui._adapters.placement.notes import name_brokers
+from ktui.adapters.changes.reassignments.batched.cluster_watch import ClusterView
+from ktui.adapters.changes.reassignments.batched.journal import CANCEL_COMMAND, Baseline
+from ktui.adapters.changes.reassignments.batched.verdicts import find_partition, has_caught_up
+from ktui.adapters.changes.topics.warnings import brokers_with_verb
+from ktui.adapters.client.types import TopicDescription, TopicPartition
+from ktui.adapters.common.formats import counted
+from ktui.adapters.placement.model import Move
+from ktui.adapters.placement.notes import name_brokers
 
 
 class BlockedMoves:

@@ -6,9 +6,9 @@ import math
 import time
 from collections.abc import Mapping
 
-from ktui._adapters.changes.reassignments.batched.journal import MoveState
-from ktui._adapters.changes.reassignments.batched.verdicts import Verdict
-from ktui._adapters.client.types import TopicPartition
+from ktui.adapters.changes.reassignments.batched.journal import MoveState
+from ktui.adapters.changes.reassignments.batched.verdicts import Verdict
+from ktui.adapters.client.types import TopicPartition
 
 
 class CancellationWatch:

@@ -7,22 +7,22 @@ from collections.abc import Collection, Container, Iterator, Mapping
 from functools import partial
 from typing import Final
 
-from ktui._adapters.changes.admin import AdminClient
-from ktui._adapters.changes.reassignments.batched.journal import MoveJournal
-from ktui._adapters.changes.reassignments.progress import fetch_reassignments
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.client.requests.metadata.decoder import MetadataDecoder
-from ktui._adapters.client.requests.metadata.request import fetch_metadata
-from ktui._adapters.client.requests.reassignments import Reassignment
-from ktui._adapters.client.types import TopicDescription, TopicPartition
-from ktui._adapters.cluster.events import HealthHint, TopicState
-from ktui._adapters.cluster.partitions import Column, column
-from ktui._adapters.cluster.replica_sets import lookup_replicas
-from ktui._adapters.common.errors import RequestError, WrongClusterError
-from ktui._adapters.common.steps import Steps, StepTimer, run_steps
-from ktui._adapters.placement.model import Move, Replicas
-from ktui._frozen import frozen
+from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.changes.reassignments.batched.journal import MoveJournal
+from ktui.adapters.changes.reassignments.progress import fetch_reassignments
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.requests.metadata.decoder import MetadataDecoder
+from ktui.adapters.client.requests.metadata.request import fetch_metadata
+from ktui.adapters.client.requests.reassignments import Reassignment
+from ktui.adapters.client.types import TopicDescription, TopicPartition
+from ktui.adapters.cluster.events import HealthHint, TopicState
+from ktui.adapters.cluster.partitions import Column, column
+from ktui.adapters.cluster.replica_sets import lookup_replicas
+from ktui.adapters.common.errors import RequestError, WrongClusterError
+from ktui.adapters.common.steps import Steps, StepTimer, run_steps
+from ktui.adapters.placement.model import Move, Replicas
+from ktui.frozen import frozen
 
 _REST_FACTOR: Final = 10
 """The time between two reads of all topics, as a multiple of the time that the last one took."""

@@ -13,16 +13,16 @@ from dataclasses import replace
 from functools import partial
 from typing import Final
 
-from ktui._adapters.changes.admin import AdminClient
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.requests.log_dirs import LogDirs, describe_log_dirs
-from ktui._adapters.client.types import TopicPartition
-from ktui._adapters.cluster.model import LogDirUsage
-from ktui._adapters.common.errors import AdapterError, NotSupportedError
-from ktui._adapters.common.request_errors import PreconditionError
-from ktui._adapters.placement.disk_room import DiskRoom, bytes_at, open_directories, volumes
-from ktui._adapters.placement.model import Move
-from ktui._frozen import frozen
+from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.requests.log_dirs import LogDirs, describe_log_dirs
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.cluster.model import LogDirUsage
+from ktui.adapters.common.errors import AdapterError, NotSupportedError
+from ktui.adapters.common.request_errors import PreconditionError
+from ktui.adapters.placement.disk_room import DiskRoom, bytes_at, open_directories, volumes
+from ktui.adapters.placement.model import Move
+from ktui.frozen import frozen
 
 _RESERVE_SHARE: Final = 0.02
 _MAX_RESERVE_BYTES: Final = 5 * 2**30

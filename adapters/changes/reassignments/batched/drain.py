@@ -8,24 +8,24 @@ from dataclasses import replace
 from functools import partial
 from typing import Final
 
-from ktui._adapters.changes.admin import AdminClient
-from ktui._adapters.changes.evidence import ChangeEvidence
-from ktui._adapters.changes.operation import ApplyContext
-from ktui._adapters.changes.optional_reads import UNKNOWN, best_effort
-from ktui._adapters.changes.reassignments.batched.verdicts import name_partitions
-from ktui._adapters.changes.reassignments.hidden_replicas import check_hidden_replicas
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.requests.metadata.decoder import MetadataDecoder
-from ktui._adapters.client.requests.metadata.request import fetch_metadata
-from ktui._adapters.client.types import TopicPartition
-from ktui._adapters.cluster.events import TopicState
-from ktui._adapters.cluster.partitions import Column, column
-from ktui._adapters.cluster.replica_sets import lookup_replicas
-from ktui._adapters.cluster.topics import Topic
-from ktui._adapters.common.formats import counted
-from ktui._adapters.common.steps import run_steps
-from ktui._adapters.common.suggestions import suggest
-from ktui._adapters.placement.model import Replicas
+from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.changes.evidence import ChangeEvidence
+from ktui.adapters.changes.operation import ApplyContext
+from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort
+from ktui.adapters.changes.reassignments.batched.verdicts import name_partitions
+from ktui.adapters.changes.reassignments.hidden_replicas import check_hidden_replicas
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.requests.metadata.decoder import MetadataDecoder
+from ktui.adapters.client.requests.metadata.request import fetch_metadata
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.cluster.events import TopicState
+from ktui.adapters.cluster.partitions import Column, column
+from ktui.adapters.cluster.replica_sets import lookup_replicas
+from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.common.formats import counted
+from ktui.adapters.common.steps import run_steps
+from ktui.adapters.common.suggestions import suggest
+from ktui.adapters.placement.model import Replicas
 
 _MAX_LISTED: Final = 20
 _Held = dict[TopicPartition, Replicas]

@@ -5,14 +5,14 @@ from __future__ import annotations
 import asyncio
 from dataclasses import replace
 
-from ktui._adapters.changes.evidence import ChangeEvidence
-from ktui._adapters.changes.operation import ApplyContext
-from ktui._adapters.changes.reassignments.batched.cluster_watch import read_topics
-from ktui._adapters.changes.reassignments.batched.journal import MoveJournal
-from ktui._adapters.changes.reassignments.batched.rates import RunRates
-from ktui._adapters.changes.reassignments.batched.verdicts import is_same_topic
-from ktui._adapters.changes.reassignments.rollback import rollback_options, save_rollback_file
-from ktui._adapters.common.errors import AdapterError
+from ktui.adapters.changes.evidence import ChangeEvidence
+from ktui.adapters.changes.operation import ApplyContext
+from ktui.adapters.changes.reassignments.batched.cluster_watch import read_topics
+from ktui.adapters.changes.reassignments.batched.journal import MoveJournal
+from ktui.adapters.changes.reassignments.batched.rates import RunRates
+from ktui.adapters.changes.reassignments.batched.verdicts import is_same_topic
+from ktui.adapters.changes.reassignments.rollback import rollback_options, save_rollback_file
+from ktui.adapters.common.errors import AdapterError
 
 
 async def with_rollback(

@@ -11,13 +11,13 @@ from hashlib import sha256
 from pathlib import Path
 from typing import Final
 
-from ktui._adapters.changes.reassignments.rollback import new_rollback_path
-from ktui._adapters.changes.reassignments.throttle import ThrottleConfigs
-from ktui._adapters.client.types import TopicPartition
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.common.suggestions import SuggestedCommand
-from ktui._adapters.placement.model import DEFAULT_LIMIT, Move
-from ktui._frozen import frozen
+from ktui.adapters.changes.reassignments.rollback import new_rollback_path
+from ktui.adapters.changes.reassignments.throttle import ThrottleConfigs
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.common.suggestions import SuggestedCommand
+from ktui.adapters.placement.model import DEFAULT_LIMIT, Move
+from ktui.frozen import frozen
 
 DEFAULT_MOVES_PER_BROKER: Final = 5
 RESUME_COMMAND: Final = SuggestedCommand(("partition", "balance", "--resume"), "balance")

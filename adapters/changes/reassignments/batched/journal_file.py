@@ -8,24 +8,24 @@ from collections.abc import AsyncIterator, Callable, Iterator
 from pathlib import Path
 from typing import Final
 
-from ktui._adapters.changes.reassignments.batched.advice import how_to_continue
-from ktui._adapters.changes.reassignments.batched.journal import (
+from ktui.adapters.changes.reassignments.batched.advice import how_to_continue
+from ktui.adapters.changes.reassignments.batched.journal import (
     CANCEL_COMMAND,
     RESUME_COMMAND,
     MoveJournal,
     journal_path,
 )
-from ktui._adapters.changes.reassignments.batched.journal_format import (
+from ktui.adapters.changes.reassignments.batched.journal_format import (
     decode_journal,
     encode_journal,
     encode_moves,
 )
-from ktui._adapters.changes.reassignments.rollback import save_rollback_file
-from ktui._adapters.common.atomic_file import write_atomically
-from ktui._adapters.common.concurrency import shielded
-from ktui._adapters.common.errors import ConfigError, NothingToDoError, RequestError
-from ktui._adapters.common.file_lock import try_lock
-from ktui._adapters.common.request_errors import PreconditionError
+from ktui.adapters.changes.reassignments.rollback import save_rollback_file
+from ktui.adapters.common.atomic_file import write_atomically
+from ktui.adapters.common.concurrency import shielded
+from ktui.adapters.common.errors import ConfigError, NothingToDoError, RequestError
+from ktui.adapters.common.file_lock import try_lock
+from ktui.adapters.common.request_errors import PreconditionError
 
 _LOCK_SUFFIX: Final = ".lock"
 _STOP_SUFFIX: Final = ".stop"

@@ -7,21 +7,21 @@ from collections.abc import Iterable, Mapping
 from pathlib import Path
 from typing import Any, Final, TypeVar
 
-from ktui._adapters.changes.reassignments.batched.journal import (
+from ktui.adapters.changes.reassignments.batched.journal import (
     Baseline,
     BatchSettings,
     EarlierRates,
     MoveJournal,
     MoveState,
 )
-from ktui._adapters.changes.reassignments.throttle import (
+from ktui.adapters.changes.reassignments.throttle import (
     CLEAR_THROTTLE_COMMAND,
     RATE_CONFIGS,
     REPLICA_CONFIGS,
 )
-from ktui._adapters.client.types import TopicPartition
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.placement.model import Move, Replicas
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.placement.model import Move, Replicas
 
 FORMAT: Final = 1
 T = TypeVar("T")

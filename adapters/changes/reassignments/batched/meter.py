@@ -7,11 +7,11 @@ from collections import Counter, deque
 from collections.abc import Collection, Iterable, Mapping
 from typing import Final, NamedTuple
 
-from ktui._adapters.changes.reassignments.batched.disks import DiskReadings
-from ktui._adapters.changes.reassignments.batched.journal import RESUME_COMMAND, MoveJournal
-from ktui._adapters.client.types import TopicPartition
-from ktui._adapters.common.formats import counted, format_size, format_throughput
-from ktui._adapters.placement.model import Move
+from ktui.adapters.changes.reassignments.batched.disks import DiskReadings
+from ktui.adapters.changes.reassignments.batched.journal import RESUME_COMMAND, MoveJournal
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.common.formats import counted, format_size, format_throughput
+from ktui.adapters.placement.model import Move
 
 WINDOW_S: Final = 60.0
 """The time over which rates are averaged. Throttled brokers send in bursts, with up to 11 seconds between them."""

@@ -6,18 +6,18 @@ from collections.abc import Collection, Iterator
 from dataclasses import replace
 from typing import Final
 
-from ktui._adapters.changes.evidence import ChangeEvidence
-from ktui._adapters.changes.plan import ChangeStage
-from ktui._adapters.changes.reassignments.batched.advice import how_to_continue
-from ktui._adapters.changes.reassignments.batched.cluster_watch import ClusterView
-from ktui._adapters.changes.reassignments.batched.journal import CANCEL_COMMAND, RESUME_COMMAND, MoveJournal
-from ktui._adapters.changes.reassignments.batched.replica_order import unordered_notes
-from ktui._adapters.changes.reassignments.batched.verdicts import name_partitions
-from ktui._adapters.changes.topics.warnings import brokers_with_verb
-from ktui._adapters.client.types import TopicPartition
-from ktui._adapters.common.formats import counted
-from ktui._adapters.common.shell_words import Positional
-from ktui._adapters.common.suggestions import suggest
+from ktui.adapters.changes.evidence import ChangeEvidence
+from ktui.adapters.changes.plan import ChangeStage
+from ktui.adapters.changes.reassignments.batched.advice import how_to_continue
+from ktui.adapters.changes.reassignments.batched.cluster_watch import ClusterView
+from ktui.adapters.changes.reassignments.batched.journal import CANCEL_COMMAND, RESUME_COMMAND, MoveJournal
+from ktui.adapters.changes.reassignments.batched.replica_order import unordered_notes
+from ktui.adapters.changes.reassignments.batched.verdicts import name_partitions
+from ktui.adapters.changes.topics.warnings import brokers_with_verb
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.common.formats import counted
+from ktui.adapters.common.shell_words import Positional
+from ktui.adapters.common.suggestions import suggest
 
 _MAX_REASONS: Final = 10
 WHAT_CONTINUES: Final = (

@@ -6,11 +6,11 @@ import asyncio
 from collections.abc import Collection, Iterator, Mapping
 from dataclasses import replace
 
-from ktui._adapters.changes.operation import ApplyContext
-from ktui._adapters.changes.reassignments.batched.cluster_watch import ClusterView
-from ktui._adapters.changes.reassignments.batched.journal import EarlierRates
-from ktui._adapters.changes.reassignments.batched.journal_file import JournalFile
-from ktui._adapters.changes.reassignments.broker_rates import (
+from ktui.adapters.changes.operation import ApplyContext
+from ktui.adapters.changes.reassignments.batched.cluster_watch import ClusterView
+from ktui.adapters.changes.reassignments.batched.journal import EarlierRates
+from ktui.adapters.changes.reassignments.batched.journal_file import JournalFile
+from ktui.adapters.changes.reassignments.broker_rates import (
     CHANGED_BY_OTHERS,
     BrokerRates,
     changed_by_others,
@@ -19,16 +19,16 @@ from ktui._adapters.changes.reassignments.broker_rates import (
     read_rates,
     unrestored_notes,
 )
-from ktui._adapters.changes.reassignments.move_throttle import involved_brokers, removal_notes
-from ktui._adapters.changes.reassignments.throttle import (
+from ktui.adapters.changes.reassignments.move_throttle import involved_brokers, removal_notes
+from ktui.adapters.changes.reassignments.throttle import (
     CLEAR_THROTTLE_COMMAND,
     RATE_CONFIGS,
     ThrottleConfigs,
     alter_throttle_configs,
     fetch_throttle_rates,
 )
-from ktui._adapters.changes.topics.configs import ConfigOwner
-from ktui._adapters.common.errors import RequestError
+from ktui.adapters.changes.topics.configs import ConfigOwner
+from ktui.adapters.common.errors import RequestError
 
 
 class RunRates:

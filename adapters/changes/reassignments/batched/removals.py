@@ -5,9 +5,9 @@ from __future__ import annotations
 import time
 from collections.abc import Collection, Iterable, Mapping
 
-from ktui._adapters.changes.reassignments.batched.journal import RESUME_COMMAND
-from ktui._adapters.common.formats import counted
-from ktui._adapters.placement.notes import name_brokers
+from ktui.adapters.changes.reassignments.batched.journal import RESUME_COMMAND
+from ktui.adapters.common.formats import counted
+from ktui.adapters.placement.notes import name_brokers
 
 Config = tuple[int | str, str]
 """A broker ID or topic name, and one of its throttle configs."""

@@ -8,18 +8,18 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Iterator
 
-from ktui._adapters.changes.operation import ApplyContext
-from ktui._adapters.changes.reassignments.batched.cluster_watch import read_topics
-from ktui._adapters.changes.reassignments.batched.requests import elect_leaders, send_reassignments
-from ktui._adapters.changes.reassignments.batched.verdicts import (
+from ktui.adapters.changes.operation import ApplyContext
+from ktui.adapters.changes.reassignments.batched.cluster_watch import read_topics
+from ktui.adapters.changes.reassignments.batched.requests import elect_leaders, send_reassignments
+from ktui.adapters.changes.reassignments.batched.verdicts import (
     find_partition,
     has_caught_up,
     name_partitions,
 )
-from ktui._adapters.client.types import TopicPartition
-from ktui._adapters.cluster.partitions import Partition
-from ktui._adapters.common.suggestions import suggest
-from ktui._adapters.placement.model import Move
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.cluster.partitions import Partition
+from ktui.adapters.common.suggestions import suggest
+from ktui.adapters.placement.model import Move
 
 
 async def restore_order(context: ApplyContext, ended: Iterable[Move]) -> set[TopicPartition]:

@@ -5,17 +5,17 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable, Mapping
 from functools import partial
 
-from ktui._adapters.changes.operation import SERVER_TIMEOUT_FRACTION, ApplyContext
-from ktui._adapters.changes.optional_reads import UNKNOWN, best_effort
-from ktui._adapters.changes.reassignments.batched.unclean_cancellation import find_unclean
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.protocol.error_codes import ErrorCode, error_for_code, is_retriable
-from ktui._adapters.client.requests.alter_log_dirs import NOT_CREATED_YET, alter_replica_log_dirs
-from ktui._adapters.client.requests.alter_reassignments import alter_reassignments
-from ktui._adapters.client.requests.change_result import ChangeResult
-from ktui._adapters.client.requests.elect_leaders import elect_preferred
-from ktui._adapters.client.types import TopicPartition
-from ktui._adapters.placement.model import Move, Replicas
+from ktui.adapters.changes.operation import SERVER_TIMEOUT_FRACTION, ApplyContext
+from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort
+from ktui.adapters.changes.reassignments.batched.unclean_cancellation import find_unclean
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.protocol.error_codes import ErrorCode, error_for_code, is_retriable
+from ktui.adapters.client.requests.alter_log_dirs import NOT_CREATED_YET, alter_replica_log_dirs
+from ktui.adapters.client.requests.alter_reassignments import alter_reassignments
+from ktui.adapters.client.requests.change_result import ChangeResult
+from ktui.adapters.client.requests.elect_leaders import elect_preferred
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.placement.model import Move, Replicas
 
 
 async def send_reassignments(

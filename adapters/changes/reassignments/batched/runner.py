@@ -7,26 +7,26 @@ import contextlib
 import time
 from typing import Final
 
-from ktui._adapters.changes.evidence import ChangeEvidence, with_outcome
-from ktui._adapters.changes.operation import ApplyContext
-from ktui._adapters.changes.reassignments.batched.abandon import abandon_locked
-from ktui._adapters.changes.reassignments.batched.cluster_watch import read_view
-from ktui._adapters.changes.reassignments.batched.drain import require_empty
-from ktui._adapters.changes.reassignments.batched.ending import with_rollback
-from ktui._adapters.changes.reassignments.batched.journal import BatchSettings, MoveJournal
-from ktui._adapters.changes.reassignments.batched.journal_file import JournalFile, open_journal
-from ktui._adapters.changes.reassignments.batched.outcome import (
+from ktui.adapters.changes.evidence import ChangeEvidence, with_outcome
+from ktui.adapters.changes.operation import ApplyContext
+from ktui.adapters.changes.reassignments.batched.abandon import abandon_locked
+from ktui.adapters.changes.reassignments.batched.cluster_watch import read_view
+from ktui.adapters.changes.reassignments.batched.drain import require_empty
+from ktui.adapters.changes.reassignments.batched.ending import with_rollback
+from ktui.adapters.changes.reassignments.batched.journal import BatchSettings, MoveJournal
+from ktui.adapters.changes.reassignments.batched.journal_file import JournalFile, open_journal
+from ktui.adapters.changes.reassignments.batched.outcome import (
     cancelled_evidence,
     finished_evidence,
     stopped_evidence,
     throttle_obstacle,
 )
-from ktui._adapters.changes.reassignments.batched.scheduler import MoveScheduler
-from ktui._adapters.changes.reassignments.batched.strays import with_strays
-from ktui._adapters.changes.reassignments.batched.throttles import RunThrottles
-from ktui._adapters.client.connections.blocking.policy import DeniedByPolicyError
-from ktui._adapters.client.protocol.error_codes import ErrorCode, is_retriable
-from ktui._adapters.common.errors import AdapterError, RequestError
+from ktui.adapters.changes.reassignments.batched.scheduler import MoveScheduler
+from ktui.adapters.changes.reassignments.batched.strays import with_strays
+from ktui.adapters.changes.reassignments.batched.throttles import RunThrottles
+from ktui.adapters.client.connections.blocking.policy import DeniedByPolicyError
+from ktui.adapters.client.protocol.error_codes import ErrorCode, is_retriable
+from ktui.adapters.common.errors import AdapterError, RequestError
 
 _IDLE_POLL_FACTOR: Final = 5
 """The multiple of the usual poll interval that is used after a round in which no move started or ended."""

@@ -7,29 +7,29 @@ from collections.abc import Collection, Mapping
 from functools import partial
 from typing import Final
 
-from ktui._adapters.changes.operation import ApplyContext
-from ktui._adapters.changes.reassignments.batched.blocked import BlockedMoves
-from ktui._adapters.changes.reassignments.batched.cancellations import CancellationWatch
-from ktui._adapters.changes.reassignments.batched.cluster_watch import (
+from ktui.adapters.changes.operation import ApplyContext
+from ktui.adapters.changes.reassignments.batched.blocked import BlockedMoves
+from ktui.adapters.changes.reassignments.batched.cancellations import CancellationWatch
+from ktui.adapters.changes.reassignments.batched.cluster_watch import (
     ClusterView,
     ReplicationWatch,
     read_topics,
 )
-from ktui._adapters.changes.reassignments.batched.disks import RoomCheck, find_overfilling, read_disks
-from ktui._adapters.changes.reassignments.batched.journal import Baseline, MoveState
-from ktui._adapters.changes.reassignments.batched.journal_file import JournalFile
-from ktui._adapters.changes.reassignments.batched.meter import ProgressMeter
-from ktui._adapters.changes.reassignments.batched.queue import MoveQueue
-from ktui._adapters.changes.reassignments.batched.replica_order import restore_order
-from ktui._adapters.changes.reassignments.batched.requests import (
+from ktui.adapters.changes.reassignments.batched.disks import RoomCheck, find_overfilling, read_disks
+from ktui.adapters.changes.reassignments.batched.journal import Baseline, MoveState
+from ktui.adapters.changes.reassignments.batched.journal_file import JournalFile
+from ktui.adapters.changes.reassignments.batched.meter import ProgressMeter
+from ktui.adapters.changes.reassignments.batched.queue import MoveQueue
+from ktui.adapters.changes.reassignments.batched.replica_order import restore_order
+from ktui.adapters.changes.reassignments.batched.requests import (
     cancel_moves,
     elect_leaders,
     is_inconclusive,
     name_log_dirs,
     send_reassignments,
 )
-from ktui._adapters.changes.reassignments.batched.throttles import RunThrottles
-from ktui._adapters.changes.reassignments.batched.verdicts import (
+from ktui.adapters.changes.reassignments.batched.throttles import RunThrottles
+from ktui.adapters.changes.reassignments.batched.verdicts import (
     NO_LEADER,
     Verdict,
     find_partition,
@@ -38,9 +38,9 @@ from ktui._adapters.changes.reassignments.batched.verdicts import (
     name_partitions,
     pause_reason,
 )
-from ktui._adapters.client.types import TopicDescription, TopicPartition
-from ktui._adapters.common.errors import AuthorizationError, NotSupportedError
-from ktui._adapters.placement.model import Move
+from ktui.adapters.client.types import TopicDescription, TopicPartition
+from ktui.adapters.common.errors import AuthorizationError, NotSupportedError
+from ktui.adapters.placement.model import Move
 
 _DELETION_WAIT_FACTOR: Final = 6
 """The time for a broker to free the space of a removed replica, as a multiple of the usual wait. That makes 90

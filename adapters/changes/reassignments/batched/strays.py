@@ -8,16 +8,16 @@ from __future__ import annotations
 from collections.abc import Collection
 from dataclasses import replace
 
-from ktui._adapters.changes.admin import AdminClient
-from ktui._adapters.changes.evidence import ChangeEvidence
-from ktui._adapters.changes.operation import ApplyContext
-from ktui._adapters.changes.optional_reads import UNKNOWN, best_effort
-from ktui._adapters.changes.reassignments.batched.cluster_watch import read_topics
-from ktui._adapters.changes.reassignments.batched.disks import read_disks
-from ktui._adapters.changes.reassignments.batched.journal import MoveJournal
-from ktui._adapters.changes.reassignments.batched.verdicts import find_partition
-from ktui._adapters.placement.model import Move
-from ktui._adapters.placement.notes import name_some
+from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.changes.evidence import ChangeEvidence
+from ktui.adapters.changes.operation import ApplyContext
+from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort
+from ktui.adapters.changes.reassignments.batched.cluster_watch import read_topics
+from ktui.adapters.changes.reassignments.batched.disks import read_disks
+from ktui.adapters.changes.reassignments.batched.journal import MoveJournal
+from ktui.adapters.changes.reassignments.batched.verdicts import find_partition
+from ktui.adapters.placement.model import Move
+from ktui.adapters.placement.notes import name_some
 
 
 async def with_strays(

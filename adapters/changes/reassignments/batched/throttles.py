@@ -10,32 +10,32 @@ from __future__ import annotations
 from collections.abc import Collection, Mapping
 from typing import Final
 
-from ktui._adapters.changes.operation import ApplyContext
-from ktui._adapters.changes.reassignments.batched.cluster_watch import ClusterView
-from ktui._adapters.changes.reassignments.batched.journal_file import JournalFile
-from ktui._adapters.changes.reassignments.batched.rates import RunRates
-from ktui._adapters.changes.reassignments.batched.removals import Config, ThrottleRemovals
-from ktui._adapters.changes.reassignments.move_throttle import (
+from ktui.adapters.changes.operation import ApplyContext
+from ktui.adapters.changes.reassignments.batched.cluster_watch import ClusterView
+from ktui.adapters.changes.reassignments.batched.journal_file import JournalFile
+from ktui.adapters.changes.reassignments.batched.rates import RunRates
+from ktui.adapters.changes.reassignments.batched.removals import Config, ThrottleRemovals
+from ktui.adapters.changes.reassignments.move_throttle import (
     involved_brokers,
     throttled_replica_entries,
 )
-from ktui._adapters.changes.reassignments.throttle import (
+from ktui.adapters.changes.reassignments.throttle import (
     RATE_CONFIGS,
     ThrottleConfigs,
     alter_throttle_configs,
     describe_throttled_replicas,
 )
-from ktui._adapters.changes.reassignments.throttled_replicas import (
+from ktui.adapters.changes.reassignments.throttled_replicas import (
     ALL_REPLICAS,
     add_entries,
     remove_entries,
     split_entries,
 )
-from ktui._adapters.changes.topics.configs import ConfigOwner
-from ktui._adapters.client.leaders import unknown_topic
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.common.errors import AdapterError, RequestError
-from ktui._adapters.placement.model import Move
+from ktui.adapters.changes.topics.configs import ConfigOwner
+from ktui.adapters.client.leaders import unknown_topic
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.common.errors import AdapterError, RequestError
+from ktui.adapters.placement.model import Move
 
 _SWEEP_FACTOR: Final = 50
 """The time within which removals from several brokers count as one, as a multiple of the usual poll interval."""

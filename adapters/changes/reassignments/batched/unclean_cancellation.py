@@ -11,15 +11,15 @@ from __future__ import annotations
 from collections.abc import Collection, Mapping
 from typing import Final
 
-from ktui._adapters.changes.admin import AdminClient
-from ktui._adapters.changes.guard import GuardName, GuardRefusal
-from ktui._adapters.changes.optional_reads import best_effort, unknown_to_none
-from ktui._adapters.changes.preconditions import Findings
-from ktui._adapters.changes.reassignments.batched.verdicts import name_partitions
-from ktui._adapters.client.types import TopicPartition
-from ktui._adapters.cluster.model import Mode
-from ktui._adapters.common.suggestions import STATUS
-from ktui._adapters.parsing.fields import Field
+from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.changes.guard import GuardName, GuardRefusal
+from ktui.adapters.changes.optional_reads import best_effort, unknown_to_none
+from ktui.adapters.changes.preconditions import Findings
+from ktui.adapters.changes.reassignments.batched.verdicts import name_partitions
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.cluster.model import Mode
+from ktui.adapters.common.suggestions import STATUS
+from ktui.adapters.parsing.fields import Field
 
 ALLOW_UNCLEAN: Final = Field(
     "allows_unclean",

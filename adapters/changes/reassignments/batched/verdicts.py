@@ -6,13 +6,13 @@ from collections.abc import Collection, Iterable, Mapping
 from enum import StrEnum
 from typing import Final, NamedTuple
 
-from ktui._adapters.changes.reassignments.batched.cluster_watch import ClusterView
-from ktui._adapters.changes.reassignments.batched.journal import Baseline, MoveState
-from ktui._adapters.changes.topics.warnings import brokers_with_verb
-from ktui._adapters.client.types import TopicDescription, TopicPartition
-from ktui._adapters.cluster.partitions import Partition
-from ktui._adapters.common.formats import and_more
-from ktui._adapters.placement.model import Move
+from ktui.adapters.changes.reassignments.batched.cluster_watch import ClusterView
+from ktui.adapters.changes.reassignments.batched.journal import Baseline, MoveState
+from ktui.adapters.changes.topics.warnings import brokers_with_verb
+from ktui.adapters.client.types import TopicDescription, TopicPartition
+from ktui.adapters.cluster.partitions import Partition
+from ktui.adapters.common.formats import and_more
+from ktui.adapters.placement.model import Move
 
 TOPIC_DELETED: Final = "the topic was deleted"
 TOPIC_RECREATED: Final = "the topic was deleted and recreated"

@@ -5,10 +5,10 @@ from __future__ import annotations
 from dataclasses import field
 from typing import Any, Final
 
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.connections.connection import Connection
-from ktui._adapters.client.connections.request_frames import RawRequest
-from ktui._adapters.client.protocol.plain_messages import (
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.connection import Connection
+from ktui.adapters.client.connections.request_frames import RawRequest
+from ktui.adapters.client.protocol.plain_messages import (
     BOOL,
     INT16,
     INT32,
@@ -18,10 +18,10 @@ from ktui._adapters.client.protocol.plain_messages import (
     array,
     struct_array,
 )
-from ktui._adapters.client.protocol.polled_messages import MESSAGES_BY_API_KEY
-from ktui._adapters.client.protocol.primitive_types import decoding
-from ktui._adapters.common.addresses import Address
-from ktui._frozen import frozen
+from ktui.adapters.client.protocol.polled_messages import MESSAGES_BY_API_KEY
+from ktui.adapters.client.protocol.primitive_types import decoding
+from ktui.adapters.common.addresses import Address
+from ktui.frozen import frozen
 
 _IDS: Final = array(INT32, least_bytes=4)
 _METADATA_VERSION: Final = 4

@@ -11,10 +11,10 @@ import struct
 from collections.abc import Mapping
 from typing import Final
 
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.connections.link import VersionRange
-from ktui._adapters.client.connections.request_frames import RawRequest
-from ktui._adapters.client.protocol.primitive_types import WireReader, decoding
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.link import VersionRange
+from ktui.adapters.client.connections.request_frames import RawRequest
+from ktui.adapters.client.protocol.primitive_types import WireReader, decoding
 
 _CALL_ZOOKEEPER: Final = frozenset({
     ApiKey.DESCRIBE_CONFIGS, ApiKey.DESCRIBE_CLIENT_QUOTAS, ApiKey.DESCRIBE_USER_SCRAM_CREDENTIALS,

@@ -16,19 +16,19 @@ from contextlib import suppress
 from functools import partial
 from typing import Final, NamedTuple, TypeVar
 
-from ktui._adapters.client.connections.blocking.broker_view import BrokerView, fetch_view, is_migrating
-from ktui._adapters.client.connections.blocking.classify import (
+from ktui.adapters.client.connections.blocking.broker_view import BrokerView, fetch_view, is_migrating
+from ktui.adapters.client.connections.blocking.classify import (
     may_block,
     topic_created_by,
     was_read_from_zookeeper,
 )
-from ktui._adapters.client.connections.blocking.policy import BlockingPolicy
-from ktui._adapters.client.connections.blocking.slots import DRAIN_S, ClusterSlots, Slot, UnansweredRequest
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.connections.connection import Connection
-from ktui._adapters.client.connections.request_frames import RawRequest
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.errors import (
+from ktui.adapters.client.connections.blocking.policy import BlockingPolicy
+from ktui.adapters.client.connections.blocking.slots import DRAIN_S, ClusterSlots, Slot, UnansweredRequest
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.connection import Connection
+from ktui.adapters.client.connections.request_frames import RawRequest
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import (
     AdapterError,
     ConnectionLostError,
     FailureKind,
@@ -36,7 +36,7 @@ from ktui._adapters.common.errors import (
     ProtocolError,
     RequestWithheldError,
 )
-from ktui._adapters.common.formats import name_brokers
+from ktui.adapters.common.formats import name_brokers
 
 T = TypeVar("T")
 

@@ -12,9 +12,9 @@ from contextvars import ContextVar
 from enum import Enum, auto
 from typing import Final
 
-from ktui._adapters.client.connections.blocking.persistence import has_persistent_state
-from ktui._adapters.common.errors import FailureKind, RequestWithheldError
-from ktui._adapters.common.suggestions import suggest
+from ktui.adapters.client.connections.blocking.persistence import has_persistent_state
+from ktui.adapters.common.errors import FailureKind, RequestWithheldError
+from ktui.adapters.common.suggestions import suggest
 
 OVERRIDE: Final = "--configs-from-brokers"
 OUTAGE_WAIT_HOURS: Final = 12

@@ -18,8 +18,8 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Final, NamedTuple
 
-from ktui._adapters.common.exit_hooks import before_exit
-from ktui._adapters.common.file_lock import lock_now
+from ktui.adapters.common.exit_hooks import before_exit
+from ktui.adapters.common.file_lock import lock_now
 
 DRAIN_S: Final = 2.0
 """How long exiting waits for a response. Exiting without it leaves the slot occupied."""

@@ -6,9 +6,9 @@ from collections.abc import Awaitable, Callable, Collection, Iterator, Mapping, 
 from contextlib import contextmanager
 from typing import Literal, TypeVar
 
-from ktui._adapters.client.connections.gate.gate import gate_of
-from ktui._adapters.client.connections.link import Link
-from ktui._adapters.common.errors import AuthorizationError, RequestError
+from ktui.adapters.client.connections.gate.gate import gate_of
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.common.errors import AuthorizationError, RequestError
 
 T = TypeVar("T")
 ResourceType = Literal["cluster", "topic", "group", "transactional ID"]

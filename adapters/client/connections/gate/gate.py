@@ -7,13 +7,13 @@ from collections.abc import Awaitable, Callable
 from math import inf
 from typing import Final
 
-from ktui._adapters.client.connections.frame_sizes import REQUEST_FRAME_BYTES, RESPONSE_FRAME_BYTES
-from ktui._adapters.client.connections.gate.activity import Activity, Priority, current_activity
-from ktui._adapters.client.connections.gate.budget import TrafficBudget
-from ktui._adapters.client.connections.gate.refusals import Refusals
-from ktui._adapters.client.connections.lane import Lane
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.errors import AuthorizationError, ConnectError
+from ktui.adapters.client.connections.frame_sizes import REQUEST_FRAME_BYTES, RESPONSE_FRAME_BYTES
+from ktui.adapters.client.connections.gate.activity import Activity, Priority, current_activity
+from ktui.adapters.client.connections.gate.budget import TrafficBudget
+from ktui.adapters.client.connections.gate.refusals import Refusals
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import AuthorizationError, ConnectError
 
 TURN_S: Final = 10.0
 """How long an activity may send after it has waited. A pause between committed and end offsets would invent lag."""

@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Awaitable, Callable
 from typing import Final, TypeVar
 
-from ktui._adapters.client.connections.gate.refusals import Refusals
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.errors import AuthenticationError, ConnectError, ConnectStep, FailureKind
+from ktui.adapters.client.connections.gate.refusals import Refusals
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import AuthenticationError, ConnectError, ConnectStep, FailureKind
 
 T = TypeVar("T")
 

@@ -6,8 +6,8 @@ from collections.abc import Hashable
 from time import monotonic
 from typing import Final, Generic, TypeVar
 
-from ktui._adapters.client.connections.gate.activity import current_activity
-from ktui._adapters.common.errors import AdapterError
+from ktui.adapters.client.connections.gate.activity import current_activity
+from ktui.adapters.common.errors import AdapterError
 
 E = TypeVar("E", bound=AdapterError)
 

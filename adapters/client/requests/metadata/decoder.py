@@ -6,17 +6,17 @@ from collections import Counter
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import Final
 
-from ktui._adapters.client.protocol.authorized_operations import AclOperation, decode_authorized_operations
-from ktui._adapters.client.protocol.primitive_types import WireReader, decoding
-from ktui._adapters.client.requests.metadata.header import MetadataHeader, read_header, read_trailer
-from ktui._adapters.client.requests.metadata.layout import MetadataLayout, metadata_layout, read_topic_head
-from ktui._adapters.client.requests.metadata.request import RawMetadata
-from ktui._adapters.client.requests.metadata.tables import ReplicaArrayCache
-from ktui._adapters.client.requests.metadata.topics import TopicErrors, TopicReader
-from ktui._adapters.cluster.events import TopicState
-from ktui._adapters.common.errors import NoResponseError
-from ktui._adapters.common.steps import Steps, StepTimer, run_steps
-from ktui._frozen import frozen, mutable
+from ktui.adapters.client.protocol.authorized_operations import AclOperation, decode_authorized_operations
+from ktui.adapters.client.protocol.primitive_types import WireReader, decoding
+from ktui.adapters.client.requests.metadata.header import MetadataHeader, read_header, read_trailer
+from ktui.adapters.client.requests.metadata.layout import MetadataLayout, metadata_layout, read_topic_head
+from ktui.adapters.client.requests.metadata.request import RawMetadata
+from ktui.adapters.client.requests.metadata.tables import ReplicaArrayCache
+from ktui.adapters.client.requests.metadata.topics import TopicErrors, TopicReader
+from ktui.adapters.cluster.events import TopicState
+from ktui.adapters.common.errors import NoResponseError
+from ktui.adapters.common.steps import Steps, StepTimer, run_steps
+from ktui.frozen import frozen, mutable
 
 __all__ = ["MetadataDecoder", "NamedMetadata", "WholeMetadata", "run_steps", "strip_metadata_header"]
 

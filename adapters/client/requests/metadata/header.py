@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from ktui._adapters.client.protocol.authorized_operations import AclOperation, decode_authorized_operations
-from ktui._adapters.client.protocol.error_codes import raise_for_code
-from ktui._adapters.client.protocol.primitive_types import WireReader
-from ktui._adapters.client.requests.metadata.layout import MetadataLayout
-from ktui._frozen import frozen
+from ktui.adapters.client.protocol.authorized_operations import AclOperation, decode_authorized_operations
+from ktui.adapters.client.protocol.error_codes import raise_for_code
+from ktui.adapters.client.protocol.primitive_types import WireReader
+from ktui.adapters.client.requests.metadata.layout import MetadataLayout
+from ktui.frozen import frozen
 
 
 @frozen

@@ -10,9 +10,9 @@ from collections.abc import Sequence
 from functools import lru_cache
 from typing import Final, NamedTuple
 
-from ktui._adapters.client.protocol.authorized_operations import OPERATIONS_OMITTED
-from ktui._adapters.client.protocol.primitive_types import skip_tagged_fields, uvarint
-from ktui._frozen import frozen
+from ktui.adapters.client.protocol.authorized_operations import OPERATIONS_OMITTED
+from ktui.adapters.client.protocol.primitive_types import skip_tagged_fields, uvarint
+from ktui.frozen import frozen
 
 LOWEST: Final = 1
 HIGHEST: Final = 13

@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import field
 
-from ktui._adapters.client.connections.link import Link
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.client.requests.metadata.decoder import MetadataDecoder, run_steps
-from ktui._adapters.client.requests.metadata.request import fetch_metadata
-from ktui._frozen import mutable
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.requests.metadata.decoder import MetadataDecoder, run_steps
+from ktui.adapters.client.requests.metadata.request import fetch_metadata
+from ktui.frozen import mutable
 
 
 @mutable

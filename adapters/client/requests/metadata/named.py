@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 
-from ktui._adapters.client.connections.gate.denials import Denials
-from ktui._adapters.client.connections.link import Link
-from ktui._adapters.client.protocol.error_codes import error_for_code
-from ktui._adapters.client.requests.metadata.decoder import MetadataDecoder, NamedMetadata, run_steps
-from ktui._adapters.client.requests.metadata.request import API_KEY, fetch_metadata
+from ktui.adapters.client.connections.gate.denials import Denials
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.protocol.error_codes import error_for_code
+from ktui.adapters.client.requests.metadata.decoder import MetadataDecoder, NamedMetadata, run_steps
+from ktui.adapters.client.requests.metadata.request import API_KEY, fetch_metadata
 
 
 async def read_named_metadata(link: Link, names: Sequence[str]) -> NamedMetadata:

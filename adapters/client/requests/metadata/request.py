@@ -6,12 +6,12 @@ import struct
 from collections.abc import Sequence
 from typing import Final
 
-from ktui._adapters.client.connections.link import Link
-from ktui._adapters.client.protocol.error_codes import ErrorCode, error_for_code
-from ktui._adapters.client.protocol.primitive_types import uvarint_bytes
-from ktui._adapters.client.requests.metadata.layout import HIGHEST, LOWEST, metadata_layout
-from ktui._adapters.common.errors import VersionMismatchError
-from ktui._frozen import frozen
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.protocol.error_codes import ErrorCode, error_for_code
+from ktui.adapters.client.protocol.primitive_types import uvarint_bytes
+from ktui.adapters.client.requests.metadata.layout import HIGHEST, LOWEST, metadata_layout
+from ktui.adapters.common.errors import VersionMismatchError
+from ktui.frozen import frozen
 
 API_KEY: Final = 3
 _FIRST_WITHOUT_AUTO_CREATE: Final = 4

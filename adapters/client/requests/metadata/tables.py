@@ -10,11 +10,11 @@ from functools import lru_cache
 from operator import itemgetter
 from typing import Final
 
-from ktui._adapters.client.protocol.primitive_types import uvarint
-from ktui._adapters.client.requests.metadata.layout import MetadataLayout, PartitionsShape
-from ktui._adapters.cluster.events import HealthHint
-from ktui._adapters.cluster.partitions import NOT_LOADED, Column, pack_table
-from ktui._adapters.cluster.replica_sets import (
+from ktui.adapters.client.protocol.primitive_types import uvarint
+from ktui.adapters.client.requests.metadata.layout import MetadataLayout, PartitionsShape
+from ktui.adapters.cluster.events import HealthHint
+from ktui.adapters.cluster.partitions import NOT_LOADED, Column, pack_table
+from ktui.adapters.cluster.replica_sets import (
     EMPTY_REPLICA_SET,
     NO_PREFERRED_LEADER,
     intern_replica_column,

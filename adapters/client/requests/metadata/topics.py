@@ -9,26 +9,26 @@ from collections.abc import Mapping
 from operator import itemgetter
 from typing import Final
 
-from ktui._adapters.client.protocol.authorized_operations import OPERATIONS_OMITTED
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.client.protocol.primitive_types import skip_tagged_fields, uvarint
-from ktui._adapters.client.requests.metadata.layout import (
+from ktui.adapters.client.protocol.authorized_operations import OPERATIONS_OMITTED
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.protocol.primitive_types import skip_tagged_fields, uvarint
+from ktui.adapters.client.requests.metadata.layout import (
     MetadataLayout,
     PartitionsShape,
     TopicHead,
     read_topic_end,
     shape_at,
 )
-from ktui._adapters.client.requests.metadata.tables import (
+from ktui.adapters.client.requests.metadata.tables import (
     PartitionColumns,
     ReplicaArrayCache,
     int32_array,
     sorted_table,
 )
-from ktui._adapters.cluster.events import HealthHint, TopicState
-from ktui._adapters.cluster.partitions import NO_LEADER, NOT_LOADED
-from ktui._adapters.common.steps import Steps, StepTimer
-from ktui._frozen import frozen
+from ktui.adapters.cluster.events import HealthHint, TopicState
+from ktui.adapters.cluster.partitions import NO_LEADER, NOT_LOADED
+from ktui.adapters.common.steps import Steps, StepTimer
+from ktui.frozen import frozen
 
 _PARTITIONS_PER_BATCH: Final = 4096
 """The number of partitions converted to columns at once: enough to be efficient, and few enough for one step."""

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
 
-from ktui._adapters.client.requests.offsets.wire import OffsetsEntry
+from ktui.adapters.client.requests.offsets.wire import OffsetsEntry
 
 
 def chunk_partitions(parts: Mapping[str, Sequence[int]], most: int) -> Iterator[list[OffsetsEntry]]:

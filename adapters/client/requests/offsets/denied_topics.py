@@ -9,12 +9,12 @@ import struct
 from collections.abc import Callable, Iterable
 from typing import Final, TypeVar
 
-from ktui._adapters.client.connections.gate.denials import Denials
-from ktui._adapters.client.connections.link import Link
-from ktui._adapters.client.protocol.error_codes import ErrorCode, error_for_code
-from ktui._adapters.client.requests.offsets import wire
-from ktui._adapters.client.requests.offsets.table import decode
-from ktui._adapters.common.steps import run_steps
+from ktui.adapters.client.connections.gate.denials import Denials
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.protocol.error_codes import ErrorCode, error_for_code
+from ktui.adapters.client.requests.offsets import wire
+from ktui.adapters.client.requests.offsets.table import decode
+from ktui.adapters.common.steps import run_steps
 
 Entries = TypeVar("Entries", bound=Iterable[wire.OffsetsEntry])
 """A container that can be iterated repeatedly."""

@@ -6,15 +6,15 @@ from collections.abc import Mapping, Sequence
 from functools import partial
 from typing import Final
 
-from ktui._adapters.client.connections.link import Link
-from ktui._adapters.client.protocol.error_codes import error_for_code
-from ktui._adapters.client.requests.offsets import wire
-from ktui._adapters.client.requests.offsets.chunks import chunk_partitions
-from ktui._adapters.client.requests.offsets.denied_topics import request_offsets
-from ktui._adapters.client.requests.offsets.table import decode_with_timestamps
-from ktui._adapters.client.types import OffsetAndTimestamp, OffsetSearch, OffsetSpec, Timestamps
-from ktui._adapters.common.errors import NotSupportedError, ProtocolError
-from ktui._adapters.common.steps import run_steps
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.protocol.error_codes import error_for_code
+from ktui.adapters.client.requests.offsets import wire
+from ktui.adapters.client.requests.offsets.chunks import chunk_partitions
+from ktui.adapters.client.requests.offsets.denied_topics import request_offsets
+from ktui.adapters.client.requests.offsets.table import decode_with_timestamps
+from ktui.adapters.client.types import OffsetAndTimestamp, OffsetSearch, OffsetSpec, Timestamps
+from ktui.adapters.common.errors import NotSupportedError, ProtocolError
+from ktui.adapters.common.steps import run_steps
 
 _SEARCHES_PER_REQUEST: Final = 1_000
 """A broker serves a request on one thread, and each search by timestamp may read from its disk."""

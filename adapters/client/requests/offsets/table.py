@@ -8,10 +8,10 @@ from collections.abc import Sequence
 from functools import lru_cache
 from typing import Final, NamedTuple
 
-from ktui._adapters.client.protocol.primitive_types import WireReader, decoding, skip_tagged_fields, uvarint
-from ktui._adapters.client.requests.offsets.wire import offsets_format
-from ktui._adapters.common.steps import Steps, StepTimer
-from ktui._frozen import frozen
+from ktui.adapters.client.protocol.primitive_types import WireReader, decoding, skip_tagged_fields, uvarint
+from ktui.adapters.client.requests.offsets.wire import offsets_format
+from ktui.adapters.common.steps import Steps, StepTimer
+from ktui.frozen import frozen
 
 _FEW_ROWS: Final = 16
 """Reading the clock costs as much as reading a small topic, so it is done only once for this many of them."""

@@ -9,9 +9,9 @@ from __future__ import annotations
 import struct
 from collections.abc import Sequence
 
-from ktui._adapters.client.requests.offsets.table import DecodedOffsets, EndOffsets, OffsetRows, decode
-from ktui._adapters.client.requests.offsets.wire import offsets_format
-from ktui._adapters.common.steps import Steps, StepTimer
+from ktui.adapters.client.requests.offsets.table import DecodedOffsets, EndOffsets, OffsetRows, decode
+from ktui.adapters.client.requests.offsets.wire import offsets_format
+from ktui.adapters.common.steps import Steps, StepTimer
 
 _THROTTLE_BYTES = 4
 _OFFSET_BYTES = 8

@@ -10,11 +10,11 @@ from collections.abc import Iterable, Mapping, Sequence
 from functools import lru_cache
 from typing import Final
 
-from ktui._adapters.client.connections.link import VersionRange
-from ktui._adapters.client.protocol.primitive_types import WireReader, decoding, uvarint_bytes
-from ktui._adapters.client.types import Timestamps
-from ktui._adapters.common.errors import NotSupportedError, VersionMismatchError
-from ktui._frozen import frozen
+from ktui.adapters.client.connections.link import VersionRange
+from ktui.adapters.client.protocol.primitive_types import WireReader, decoding, uvarint_bytes
+from ktui.adapters.client.types import Timestamps
+from ktui.adapters.common.errors import NotSupportedError, VersionMismatchError
+from ktui.frozen import frozen
 
 API_KEY: Final = 2
 LOWEST: Final = 1

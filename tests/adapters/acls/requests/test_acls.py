@@ -5,18 +5,18 @@ from typing import Any
 
 import pytest
 
-from ktui._adapters.acls.model import AclEntry, Quota, ScramUser
-from ktui._adapters.acls.queries import has_no_authorizer
-from ktui._adapters.acls.requests.acls import create_acls, delete_acls, describe_acls
-from ktui._adapters.acls.requests.client_quotas import describe_quotas
-from ktui._adapters.acls.requests.scram_users import (
+from ktui.adapters.acls.model import AclEntry, Quota, ScramUser
+from ktui.adapters.acls.queries import has_no_authorizer
+from ktui.adapters.acls.requests.acls import create_acls, delete_acls, describe_acls
+from ktui.adapters.acls.requests.client_quotas import describe_quotas
+from ktui.adapters.acls.requests.scram_users import (
     delete_credential,
     derive_credential,
     describe_scram_users,
     set_credential,
 )
-from ktui._adapters.common.errors import AuthorizationError, ConfigError, ProtocolError, RequestError
-from ktui._adapters.common.secret import Secret
+from ktui.adapters.common.errors import AuthorizationError, ConfigError, ProtocolError, RequestError
+from ktui.adapters.common.secret import Secret
 from tests.adapters.client.connections.scripted_link import scripted
 
 DESCRIBE, CREATE, DELETE, QUOTAS, SCRAM, ALTER_SCRAM = 29, 30, 31, 48, 50, 51

@@ -2,8 +2,8 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._adapters.acls.requests.client_quotas import alter_quota, describe_quotas
-from ktui._adapters.common.errors import NotSupportedError
+from ktui.adapters.acls.requests.client_quotas import alter_quota, describe_quotas
+from ktui.adapters.common.errors import NotSupportedError
 from tests.adapters.client.connections.scripted_link import scripted
 
 ALTER_QUOTAS, SCRAM = 49, 50

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import Final
 
-from ktui._adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.codec import ApiKey
 from tests.adapters.changes.destructive.scenario import BACKUPS, GROUP, Fault, append
 from tests.support.clusters.log_cluster import NOW_MS, FakePartition
 from tests.support.clusters.wired_cluster import WiredCluster

@@ -12,13 +12,13 @@ from collections.abc import Callable, Iterable, Mapping
 from pathlib import Path
 from typing import Any, Final
 
-from ktui._adapters.changes.change import Change
-from ktui._adapters.changes.executor import ChangeExecutor, ChangePaths
-from ktui._adapters.changes.kafka_admin import BrokerAdmin
-from ktui._adapters.changes.outdated_plans import as_reviewed
-from ktui._adapters.changes.waiting import WaitPolicy
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.common.errors import AdapterError, GuardError, RequestError
+from ktui.adapters.changes.change import Change
+from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
+from ktui.adapters.changes.outdated_plans import as_reviewed
+from ktui.adapters.changes.waiting import WaitPolicy
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.common.errors import AdapterError, GuardError, RequestError
 from tests.support.clusters.log_cluster import FakePartition
 from tests.support.clusters.wired_cluster import WiredCluster
 

@@ -12,18 +12,18 @@ from typing import Final
 
 import pytest
 
-from ktui._adapters.changes.change import Change
-from ktui._adapters.changes.groups.reset_change import ResetOffsets, ResetTarget
-from ktui._adapters.changes.guard import GuardName
-from ktui._adapters.changes.operations.delete_records import DeleteRecords
-from ktui._adapters.changes.operations.delete_topics import DeleteTopics
-from ktui._adapters.changes.plan import OutcomeState
-from ktui._adapters.changes.restores.request import RestoreTopic
-from ktui._adapters.changes.topic_spec import DeleteTopic
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.common.errors import AdvertisedAddressError, UnknownOutcomeError
-from ktui._adapters.common.request_errors import PreconditionError
+from ktui.adapters.changes.change import Change
+from ktui.adapters.changes.groups.reset_change import ResetOffsets, ResetTarget
+from ktui.adapters.changes.guard import GuardName
+from ktui.adapters.changes.operations.delete_records import DeleteRecords
+from ktui.adapters.changes.operations.delete_topics import DeleteTopics
+from ktui.adapters.changes.plan import OutcomeState
+from ktui.adapters.changes.restores.request import RestoreTopic
+from ktui.adapters.changes.topic_spec import DeleteTopic
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.common.errors import AdvertisedAddressError, UnknownOutcomeError
+from ktui.adapters.common.request_errors import PreconditionError
 from tests.adapters.changes.destructive import faults
 from tests.adapters.changes.destructive.faults import LATE
 from tests.adapters.changes.destructive.scenario import (

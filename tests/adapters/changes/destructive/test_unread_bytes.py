@@ -4,13 +4,13 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._adapters.backups import unread_bytes
-from ktui._adapters.changes.guard import GuardName
-from ktui._adapters.changes.plan import OutcomeState
-from ktui._adapters.changes.topic_spec import DeleteTopic
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.connections.link import VersionRange
-from ktui._adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.backups import unread_bytes
+from ktui.adapters.changes.guard import GuardName
+from ktui.adapters.changes.plan import OutcomeState
+from ktui.adapters.changes.topic_spec import DeleteTopic
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.link import VersionRange
+from ktui.adapters.client.protocol.error_codes import ErrorCode
 from tests.adapters.changes.destructive import faults, scenario
 from tests.adapters.records.reading.batch_builders import SampleRecord, batch
 from tests.support.clusters.segment_cluster import SegmentCluster

@@ -9,12 +9,12 @@ from typing import Any
 
 import pytest
 
-from ktui._adapters.changes.dlq.selection import SendBack
-from ktui._adapters.changes.executor import ChangeExecutor, ChangePaths
-from ktui._adapters.changes.plan import ChangeOutcome, ChangePlan
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.common.errors import (
+from ktui.adapters.changes.dlq.selection import SendBack
+from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
+from ktui.adapters.changes.plan import ChangeOutcome, ChangePlan
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.errors import (
     ConnectionLostError,
     UnknownOutcomeError,
 )

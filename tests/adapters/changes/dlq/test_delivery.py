@@ -9,10 +9,10 @@ from typing import Any
 
 import pytest
 
-from ktui._adapters.changes.plan import OutcomeState
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.common.errors import NoResponseError, RequestError, UnknownOutcomeError
+from ktui.adapters.changes.plan import OutcomeState
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.common.errors import NoResponseError, RequestError, UnknownOutcomeError
 from tests.adapters.changes.dlq.send_back_stage import ALL, Stage, stage
 from tests.adapters.changes.in_memory_cluster import InMemoryCluster
 from tests.adapters.changes.in_memory_dead_letters import DLQ, NOW_MS

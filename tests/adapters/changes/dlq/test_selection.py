@@ -12,15 +12,15 @@ from zlib import crc32
 
 import pytest
 
-from ktui._adapters.changes.change import SubjectKind
-from ktui._adapters.changes.dlq.selection import SendBack
-from ktui._adapters.changes.guard import GuardName
-from ktui._adapters.changes.registry import operation_for
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.client.protocol.acl_operation import AclOperation
-from ktui._adapters.common.errors import AuthorizationError, NothingToDoError, RequestError
-from ktui._adapters.common.masking import MaskRule
-from ktui._adapters.dlq.journal import journal_path
+from ktui.adapters.changes.change import SubjectKind
+from ktui.adapters.changes.dlq.selection import SendBack
+from ktui.adapters.changes.guard import GuardName
+from ktui.adapters.changes.registry import operation_for
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.common.errors import AuthorizationError, NothingToDoError, RequestError
+from ktui.adapters.common.masking import MaskRule
+from ktui.adapters.dlq.journal import journal_path
 from tests.adapters.changes import in_memory_dead_letters
 from tests.adapters.changes.dlq.java_partitioner import java
 from tests.adapters.changes.dlq.send_back_stage import ALL, Stage

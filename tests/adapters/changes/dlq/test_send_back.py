@@ -9,25 +9,25 @@ from typing import Any
 
 import pytest
 
-from ktui._adapters.changes.change import SubjectKind
-from ktui._adapters.changes.dlq.selection import SendBack
-from ktui._adapters.changes.guard import GuardName
-from ktui._adapters.changes.plan import ChangeProgress, OutcomeState
-from ktui._adapters.changes.registry import operation_for
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.client.protocol.acl_operation import AclOperation
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.cluster.model import ClusterSnapshot
-from ktui._adapters.cluster.topics import TopicMap
-from ktui._adapters.common.errors import (
+from ktui.adapters.changes.change import SubjectKind
+from ktui.adapters.changes.dlq.selection import SendBack
+from ktui.adapters.changes.guard import GuardName
+from ktui.adapters.changes.plan import ChangeProgress, OutcomeState
+from ktui.adapters.changes.registry import operation_for
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.cluster.topics import TopicMap
+from ktui.adapters.common.errors import (
     ConfigError,
     NoResponseError,
     NothingToDoError,
     RequestError,
 )
-from ktui._adapters.common.masking import MaskRule
-from ktui._adapters.dlq.journal import Journal
+from ktui.adapters.common.masking import MaskRule
+from ktui.adapters.dlq.journal import Journal
 from tests.adapters.changes.dlq.send_back_stage import ALL, Stage, stage
 from tests.adapters.changes.in_memory_cluster import InMemoryCluster
 from tests.adapters.changes.in_memory_dead_letters import DLQ, Stored

@@ -9,8 +9,8 @@ from zlib import crc32
 
 import pytest
 
-from ktui._adapters.changes.dlq.targets import TargetTopic
-from ktui._adapters.records.record import Record, TimestampType
+from ktui.adapters.changes.dlq.targets import TargetTopic
+from ktui.adapters.records.record import Record, TimestampType
 from tests.adapters.changes.dlq.java_partitioner import java
 from tests.adapters.changes.fake_admin import FakeAdmin
 

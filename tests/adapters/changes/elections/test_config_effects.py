@@ -7,16 +7,16 @@ from unittest.mock import AsyncMock, Mock
 
 import pytest
 
-from ktui._adapters.changes.elections.config_effects import (
+from ktui.adapters.changes.elections.config_effects import (
     check_min_isr_write,
     rejected_write_warnings,
     unclean_election_warnings,
 )
-from ktui._adapters.changes.operations.alter_config import AlterConfig, AlterConfigOperation
-from ktui._adapters.changes.topics.configs import ConfigOwner
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.requests.config_values import ConfigSource
-from ktui._adapters.common.errors import NoResponseError
+from ktui.adapters.changes.operations.alter_config import AlterConfig, AlterConfigOperation
+from ktui.adapters.changes.topics.configs import ConfigOwner
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.requests.config_values import ConfigSource
+from ktui.adapters.common.errors import NoResponseError
 from tests.adapters.changes.in_memory_cluster import InMemoryCluster
 from tests.tui.builders import partition
 

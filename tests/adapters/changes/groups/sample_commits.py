@@ -5,7 +5,7 @@ from __future__ import annotations
 from array import array
 from typing import Any
 
-from ktui._adapters.groups.history.commits import Commits
+from ktui.adapters.groups.history.commits import Commits
 
 NOW = 10_000_000
 

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._adapters.changes.operations.alter_config import AlterConfig
-from ktui._adapters.changes.topics.configs import ConfigOwner
-from ktui._adapters.common.errors import NotSupportedError, RequestError
+from ktui.adapters.changes.operations.alter_config import AlterConfig
+from ktui.adapters.changes.topics.configs import ConfigOwner
+from ktui.adapters.common.errors import NotSupportedError, RequestError
 from tests.adapters.changes.audit_lines import Make
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.in_memory_cluster import InMemoryCluster

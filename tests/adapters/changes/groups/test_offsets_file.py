@@ -6,8 +6,8 @@ from pathlib import Path
 
 import pytest
 
-from ktui._adapters.changes.groups.offsets_file import format_offsets_csv, read_offsets
-from ktui._adapters.common.errors import ConfigError
+from ktui.adapters.changes.groups.offsets_file import format_offsets_csv, read_offsets
+from ktui.adapters.common.errors import ConfigError
 
 OFFSETS = {("orders", 0): 5, ("orders", 10): 7, ("pay", 2): 0}
 

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._adapters.changes.groups.recent_commits import commit_age
-from ktui._adapters.changes.optional_reads import UNKNOWN
-from ktui._adapters.groups.history.model import Generation, GroupLog
+from ktui.adapters.changes.groups.recent_commits import commit_age
+from ktui.adapters.changes.optional_reads import UNKNOWN
+from ktui.adapters.groups.history.model import Generation, GroupLog
 from tests.adapters.changes.groups.sample_commits import NOW, commit
 
 CASES = {

@@ -6,12 +6,12 @@ from collections.abc import Mapping
 
 import pytest
 
-from ktui._adapters.changes.groups.reset_change import ResetOffsets, ResetTarget, reset_from_file
-from ktui._adapters.changes.operations.delete_group_offsets import DeleteGroupOffsets
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.connections.link import VersionRange
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.common.errors import (
+from ktui.adapters.changes.groups.reset_change import ResetOffsets, ResetTarget, reset_from_file
+from ktui.adapters.changes.operations.delete_group_offsets import DeleteGroupOffsets
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.link import VersionRange
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.common.errors import (
     ConnectionLostError,
     NotSupportedError,
     RequestError,

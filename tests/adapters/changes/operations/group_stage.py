@@ -7,13 +7,13 @@ from pathlib import Path
 
 import pytest
 
-from ktui._adapters.changes.change import Change
-from ktui._adapters.changes.executor import ChangeExecutor, ChangePaths
-from ktui._adapters.changes.plan import ChangeOutcome, ChangePlan
-from ktui._adapters.changes.waiting import WaitPolicy
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.cluster.partitions import Partition
-from ktui._adapters.common.errors import (
+from ktui.adapters.changes.change import Change
+from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
+from ktui.adapters.changes.plan import ChangeOutcome, ChangePlan
+from ktui.adapters.changes.waiting import WaitPolicy
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.cluster.partitions import Partition
+from ktui.adapters.common.errors import (
     RequestError,
 )
 from tests.adapters.changes.audit_lines import audit_lines

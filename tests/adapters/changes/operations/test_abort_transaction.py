@@ -7,11 +7,11 @@ from unittest.mock import Mock
 
 import pytest
 
-from ktui._adapters.changes.operations.abort_transaction import AbortTransaction
-from ktui._adapters.changes.registry import operation_for
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.common.errors import AuthorizationError, GuardError, WrongClusterError
+from ktui.adapters.changes.operations.abort_transaction import AbortTransaction
+from ktui.adapters.changes.registry import operation_for
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.common.errors import AuthorizationError, GuardError, WrongClusterError
 from tests.adapters.changes.in_memory_transactions import (
     HANGING_PRODUCER,
     CoordinatorState,

@@ -9,23 +9,23 @@ from pathlib import Path
 
 import pytest
 
-from ktui._adapters.acls.model import AclEntry, ResourceKind
-from ktui._adapters.changes.acls.acl_fields import acl_command_args
-from ktui._adapters.changes.change import Change
-from ktui._adapters.changes.operations.create_acls import CreateAcls
-from ktui._adapters.changes.operations.delete_acls import DeleteAcls
-from ktui._adapters.changes.plan import OutcomeState
-from ktui._adapters.changes.registry import OPERATIONS_BY_NAME
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.common.errors import (
+from ktui.adapters.acls.model import AclEntry, ResourceKind
+from ktui.adapters.changes.acls.acl_fields import acl_command_args
+from ktui.adapters.changes.change import Change
+from ktui.adapters.changes.operations.create_acls import CreateAcls
+from ktui.adapters.changes.operations.delete_acls import DeleteAcls
+from ktui.adapters.changes.plan import OutcomeState
+from ktui.adapters.changes.registry import OPERATIONS_BY_NAME
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.common.errors import (
     AuthorizationError,
     ConfigError,
     ConnectionLostError,
     RequestError,
     UnknownOutcomeError,
 )
-from ktui._tui.cli.acls.commands import create
-from ktui._tui.cli.changes.change_command import parse_field_values
+from ktui.tui.cli.acls.commands import create
+from ktui.tui.cli.changes.change_command import parse_field_values
 from tests.adapters.changes.audit_lines import audit_lines
 from tests.adapters.changes.in_memory_groups import READ
 from tests.adapters.changes.operations.group_stage import Stage

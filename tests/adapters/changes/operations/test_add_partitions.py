@@ -6,13 +6,13 @@ from contextlib import nullcontext
 
 import pytest
 
-from ktui._adapters.changes.operations.add_partitions import AddPartitions
-from ktui._adapters.changes.outdated_plans import as_reviewed
-from ktui._adapters.changes.registry import operation_for
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.cluster.model import Mode
-from ktui._adapters.common.errors import (
+from ktui.adapters.changes.operations.add_partitions import AddPartitions
+from ktui.adapters.changes.outdated_plans import as_reviewed
+from ktui.adapters.changes.registry import operation_for
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.cluster.model import Mode
+from ktui.adapters.common.errors import (
     ConfigError,
     GuardError,
     NothingToDoError,

@@ -7,19 +7,19 @@ from unittest.mock import AsyncMock
 
 import pytest
 
-from ktui._adapters.changes.change import YES
-from ktui._adapters.changes.executor import ChangeExecutor
-from ktui._adapters.changes.operations import alter_config
-from ktui._adapters.changes.operations.alter_config import AlterConfig
-from ktui._adapters.changes.outdated_plans import as_reviewed
-from ktui._adapters.changes.plan import ChangeProgress, ChangeStage
-from ktui._adapters.changes.topics.configs import ConfigOwner, read_configs
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.client.requests.config_values import ConfigSource, ConfigSynonym, ConfigValue
-from ktui._adapters.cluster.model import Mode
-from ktui._adapters.common.errors import (
+from ktui.adapters.changes.change import YES
+from ktui.adapters.changes.executor import ChangeExecutor
+from ktui.adapters.changes.operations import alter_config
+from ktui.adapters.changes.operations.alter_config import AlterConfig
+from ktui.adapters.changes.outdated_plans import as_reviewed
+from ktui.adapters.changes.plan import ChangeProgress, ChangeStage
+from ktui.adapters.changes.topics.configs import ConfigOwner, read_configs
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.requests.config_values import ConfigSource, ConfigSynonym, ConfigValue
+from ktui.adapters.cluster.model import Mode
+from ktui.adapters.common.errors import (
     ConfigError,
     ConnectError,
     GuardError,

@@ -6,17 +6,17 @@ from contextlib import nullcontext
 
 import pytest
 
-from ktui._adapters.changes.guard import GuardName
-from ktui._adapters.changes.operations.alter_config import AlterConfig
-from ktui._adapters.changes.operations.alter_configs import (
+from ktui.adapters.changes.guard import GuardName
+from ktui.adapters.changes.operations.alter_config import AlterConfig
+from ktui.adapters.changes.operations.alter_configs import (
     AlterConfigs,
     AlterConfigsOperation,
     build_config_change,
 )
-from ktui._adapters.changes.plan import OutcomeState
-from ktui._adapters.changes.topics.configs import ConfigOwner
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.common.errors import AuthorizationError, ConfigError, RequestError, UnknownOutcomeError
+from ktui.adapters.changes.plan import OutcomeState
+from ktui.adapters.changes.topics.configs import ConfigOwner
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.common.errors import AuthorizationError, ConfigError, RequestError, UnknownOutcomeError
 from tests.adapters.changes.audit_lines import Make
 from tests.adapters.changes.fake_admin import SECOND_ID, FakeAdmin
 from tests.adapters.changes.in_memory_cluster import InMemoryCluster

@@ -10,17 +10,17 @@ from typing import Any
 
 import pytest
 
-from ktui._adapters.changes.guard import GuardName
-from ktui._adapters.changes.operations import balance
-from ktui._adapters.changes.operations.balance import BalanceDisks, BalanceDisksOperation
-from ktui._adapters.changes.operations.resume_balance import ResumeBalance
-from ktui._adapters.changes.reassignments.balance_operation import estimate_seconds
-from ktui._adapters.changes.reassignments.batched.journal_file import open_journal
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.client.protocol.acl_operation import AclOperation
-from ktui._adapters.common.errors import GuardError, NothingToDoError, RequestError
-from ktui._adapters.placement.model import BrokerUsage, Move, PlacementPlan
+from ktui.adapters.changes.guard import GuardName
+from ktui.adapters.changes.operations import balance
+from ktui.adapters.changes.operations.balance import BalanceDisks, BalanceDisksOperation
+from ktui.adapters.changes.operations.resume_balance import ResumeBalance
+from ktui.adapters.changes.reassignments.balance_operation import estimate_seconds
+from ktui.adapters.changes.reassignments.batched.journal_file import open_journal
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.common.errors import GuardError, NothingToDoError, RequestError
+from ktui.adapters.placement.model import BrokerUsage, Move, PlacementPlan
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.uneven_cluster import UnevenCluster
 from tests.support.patience import patient

@@ -9,12 +9,12 @@ from unittest.mock import Mock
 
 import pytest
 
-from ktui._adapters.changes.operations.cancel_reassignment import CancelReassignment
-from ktui._adapters.changes.plan import OutcomeState
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.common.errors import NoResponseError, UnknownOutcomeError
+from ktui.adapters.changes.operations.cancel_reassignment import CancelReassignment
+from ktui.adapters.changes.plan import OutcomeState
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.common.errors import NoResponseError, UnknownOutcomeError
 from tests.adapters.changes.in_memory_cluster import InMemoryCluster
 from tests.adapters.changes.operations.group_stage import Stage
 from tests.support.virtual_time import run_virtual

@@ -8,14 +8,14 @@ from collections.abc import Callable, Mapping
 
 import pytest
 
-from ktui._adapters.changes.executor import ChangeExecutor
-from ktui._adapters.changes.operations.clear_throttle import ClearThrottle
-from ktui._adapters.changes.plan import OutcomeState
-from ktui._adapters.changes.reassignments.throttle import LEADER_RATE, LEADER_REPLICAS
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.cluster.model import ClusterSnapshot
-from ktui._adapters.common.errors import AuthorizationError, NoResponseError
-from ktui._tui.cli.exits import ExitCode, exit_code_for
+from ktui.adapters.changes.executor import ChangeExecutor
+from ktui.adapters.changes.operations.clear_throttle import ClearThrottle
+from ktui.adapters.changes.plan import OutcomeState
+from ktui.adapters.changes.reassignments.throttle import LEADER_RATE, LEADER_REPLICAS
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.common.errors import AuthorizationError, NoResponseError
+from ktui.tui.cli.exits import ExitCode, exit_code_for
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.in_memory_cluster import InMemoryCluster, with_orders
 from tests.adapters.cluster.clusters import broker

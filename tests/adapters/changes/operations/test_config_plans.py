@@ -7,16 +7,16 @@ from unittest.mock import AsyncMock
 
 import pytest
 
-from ktui._adapters.changes.operations import alter_config
-from ktui._adapters.changes.operations.alter_config import AlterConfig
-from ktui._adapters.changes.operations.alter_configs import build_config_change
-from ktui._adapters.changes.topics.configs import ConfigOwner
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.client.requests.config_values import ConfigSource, ConfigValue
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.errors import ConfigError, NoResponseError
+from ktui.adapters.changes.operations import alter_config
+from ktui.adapters.changes.operations.alter_config import AlterConfig
+from ktui.adapters.changes.operations.alter_configs import build_config_change
+from ktui.adapters.changes.topics.configs import ConfigOwner
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.requests.config_values import ConfigSource, ConfigValue
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import ConfigError, NoResponseError
 from tests.adapters.changes.in_memory_cluster import InMemoryCluster, with_orders
 
 

@@ -11,21 +11,21 @@ from pathlib import Path
 
 import pytest
 
-from ktui._adapters.changes.connectors.connector_operation import ConnectorChange
-from ktui._adapters.changes.executor import ChangeExecutor, ChangePaths
-from ktui._adapters.changes.operations.create_connector import CreateConnector
-from ktui._adapters.changes.operations.edit_connector import EditConnector
-from ktui._adapters.changes.operations.reset_connector_offsets import ResetConnectorOffsets
-from ktui._adapters.changes.operations.set_connector_offsets import SetConnectorOffsets
-from ktui._adapters.changes.plan import ChangePlan, OutcomeState
-from ktui._adapters.changes.waiting import WaitPolicy
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.common.errors import ConfigError, RequestError, UnknownOutcomeError
-from ktui._adapters.common.secret import Secret
-from ktui._adapters.common.web_address import parse_web_address
-from ktui._adapters.connectors.configuration import InvalidConnectorConfigError
-from ktui._adapters.connectors.offsets import parse_offsets, read_offsets
-from ktui._adapters.connectors.worker import ConnectWorker
+from ktui.adapters.changes.connectors.connector_operation import ConnectorChange
+from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
+from ktui.adapters.changes.operations.create_connector import CreateConnector
+from ktui.adapters.changes.operations.edit_connector import EditConnector
+from ktui.adapters.changes.operations.reset_connector_offsets import ResetConnectorOffsets
+from ktui.adapters.changes.operations.set_connector_offsets import SetConnectorOffsets
+from ktui.adapters.changes.plan import ChangePlan, OutcomeState
+from ktui.adapters.changes.waiting import WaitPolicy
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.errors import ConfigError, RequestError, UnknownOutcomeError
+from ktui.adapters.common.secret import Secret
+from ktui.adapters.common.web_address import parse_web_address
+from ktui.adapters.connectors.configuration import InvalidConnectorConfigError
+from ktui.adapters.connectors.offsets import parse_offsets, read_offsets
+from ktui.adapters.connectors.worker import ConnectWorker
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.connectors.stub_worker import KIND, StubWorker
 

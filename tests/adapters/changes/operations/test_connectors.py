@@ -8,19 +8,19 @@ from pathlib import Path
 
 import pytest
 
-from ktui._adapters.changes.connectors.connector_operation import ConnectorChange
-from ktui._adapters.changes.executor import ChangeExecutor, ChangePaths
-from ktui._adapters.changes.operations.delete_connector import DeleteConnector
-from ktui._adapters.changes.operations.pause_connector import PauseConnector
-from ktui._adapters.changes.operations.restart_connector import RestartConnector
-from ktui._adapters.changes.operations.resume_connector import ResumeConnector
-from ktui._adapters.changes.operations.stop_connector import StopConnector
-from ktui._adapters.changes.plan import ChangeOutcome, OutcomeState
-from ktui._adapters.changes.waiting import WaitPolicy
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.common.errors import GuardError, RequestError, UnknownOutcomeError
-from ktui._adapters.common.web_address import parse_web_address
-from ktui._adapters.connectors.worker import ConnectWorker
+from ktui.adapters.changes.connectors.connector_operation import ConnectorChange
+from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
+from ktui.adapters.changes.operations.delete_connector import DeleteConnector
+from ktui.adapters.changes.operations.pause_connector import PauseConnector
+from ktui.adapters.changes.operations.restart_connector import RestartConnector
+from ktui.adapters.changes.operations.resume_connector import ResumeConnector
+from ktui.adapters.changes.operations.stop_connector import StopConnector
+from ktui.adapters.changes.plan import ChangeOutcome, OutcomeState
+from ktui.adapters.changes.waiting import WaitPolicy
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.errors import GuardError, RequestError, UnknownOutcomeError
+from ktui.adapters.common.web_address import parse_web_address
+from ktui.adapters.connectors.worker import ConnectWorker
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.pauses import record_pauses
 from tests.adapters.connectors.stub_worker import StubWorker

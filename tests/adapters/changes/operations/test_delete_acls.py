@@ -6,8 +6,8 @@ from dataclasses import replace
 
 import pytest
 
-from ktui._adapters.changes.operations.delete_acls import DeleteAcls
-from ktui._adapters.changes.registry import operation_for
+from ktui.adapters.changes.operations.delete_acls import DeleteAcls
+from ktui.adapters.changes.registry import operation_for
 from tests.adapters.changes.in_memory_groups import READ
 from tests.adapters.changes.operations.group_stage import Stage
 

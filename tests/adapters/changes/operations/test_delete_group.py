@@ -4,13 +4,13 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._adapters.changes.groups import coordinators
-from ktui._adapters.changes.guard import GuardName
-from ktui._adapters.changes.operations.delete_group import DeleteGroup
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.common.errors import GuardError, NoResponseError, RequestError
+from ktui.adapters.changes.groups import coordinators
+from ktui.adapters.changes.guard import GuardName
+from ktui.adapters.changes.operations.delete_group import DeleteGroup
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.common.errors import GuardError, NoResponseError, RequestError
 from tests.adapters.changes.audit_lines import Make
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.in_memory_groups import with_groups

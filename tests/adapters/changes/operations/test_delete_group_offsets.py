@@ -6,10 +6,10 @@ from dataclasses import replace
 
 import pytest
 
-from ktui._adapters.changes.operations.delete_group_offsets import DeleteGroupOffsets
-from ktui._adapters.changes.registry import operation_for
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.changes.operations.delete_group_offsets import DeleteGroupOffsets
+from ktui.adapters.changes.registry import operation_for
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.protocol.error_codes import ErrorCode
 from tests.adapters.changes.operations.group_stage import Stage
 
 DELETE = DeleteGroupOffsets("billing", ("orders",))

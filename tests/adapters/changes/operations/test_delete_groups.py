@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._adapters.changes.operations.delete_group import DeleteGroup
-from ktui._adapters.changes.operations.delete_groups import DeleteGroups
-from ktui._adapters.changes.plan import ChangeOutcome, OutcomeState
-from ktui._adapters.common.errors import RequestError
+from ktui.adapters.changes.operations.delete_group import DeleteGroup
+from ktui.adapters.changes.operations.delete_groups import DeleteGroups
+from ktui.adapters.changes.plan import ChangeOutcome, OutcomeState
+from ktui.adapters.common.errors import RequestError
 from tests.adapters.changes.operations.group_stage import Stage
 
 BOTH = DeleteGroups((DeleteGroup("billing"), DeleteGroup("audit")))

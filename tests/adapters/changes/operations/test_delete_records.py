@@ -9,19 +9,19 @@ from unittest.mock import AsyncMock
 
 import pytest
 
-from ktui._adapters.changes.executor import ChangeExecutor
-from ktui._adapters.changes.groups.reset_change import ResetOffsets, ResetTarget
-from ktui._adapters.changes.operations.delete_records import DeleteRecords
-from ktui._adapters.changes.plan import ChangeProgress, ChangeStage, OutcomeState
-from ktui._adapters.changes.topic_spec import DeleteTopic
-from ktui._adapters.changes.waiting import WaitPolicy
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.client.doubt import Doubt, Verdict
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.client.time_lookup.lookup import TimeLookup
-from ktui._adapters.client.types import OffsetAndTimestamp
-from ktui._adapters.common.errors import NoResponseError, NothingToDoError, RequestError, UnknownOutcomeError
+from ktui.adapters.changes.executor import ChangeExecutor
+from ktui.adapters.changes.groups.reset_change import ResetOffsets, ResetTarget
+from ktui.adapters.changes.operations.delete_records import DeleteRecords
+from ktui.adapters.changes.plan import ChangeProgress, ChangeStage, OutcomeState
+from ktui.adapters.changes.topic_spec import DeleteTopic
+from ktui.adapters.changes.waiting import WaitPolicy
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.doubt import Doubt, Verdict
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.time_lookup.lookup import TimeLookup
+from ktui.adapters.client.types import OffsetAndTimestamp
+from ktui.adapters.common.errors import NoResponseError, NothingToDoError, RequestError, UnknownOutcomeError
 from tests.adapters.changes.audit_lines import Make
 from tests.adapters.changes.fake_admin import SECOND_ID, FakeAdmin
 from tests.adapters.changes.in_memory_cluster import InMemoryCluster

@@ -10,17 +10,17 @@ from unittest.mock import AsyncMock, Mock
 
 import pytest
 
-from ktui._adapters.changes.operations.delete_topic import backup_parameters
-from ktui._adapters.changes.outdated_plans import as_reviewed
-from ktui._adapters.changes.plan import ChangeStage, OutcomeState
-from ktui._adapters.changes.registry import operation_for
-from ktui._adapters.changes.topic_spec import DeleteTopic
-from ktui._adapters.changes.topics.remote_metadata import remote_metadata_warnings
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.client.requests.change_result import ChangeResult
-from ktui._adapters.cluster.model import Mode
-from ktui._adapters.common.errors import ConnectionLostError, GuardError, RequestError
+from ktui.adapters.changes.operations.delete_topic import backup_parameters
+from ktui.adapters.changes.outdated_plans import as_reviewed
+from ktui.adapters.changes.plan import ChangeStage, OutcomeState
+from ktui.adapters.changes.registry import operation_for
+from ktui.adapters.changes.topic_spec import DeleteTopic
+from ktui.adapters.changes.topics.remote_metadata import remote_metadata_warnings
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.requests.change_result import ChangeResult
+from ktui.adapters.cluster.model import Mode
+from ktui.adapters.common.errors import ConnectionLostError, GuardError, RequestError
 from tests.adapters.changes.fake_admin import FIRST_ID, SECOND_ID
 from tests.adapters.changes.in_memory_cluster import InMemoryCluster
 from tests.adapters.changes.operations.group_stage import Stage

@@ -7,9 +7,9 @@ from unittest.mock import AsyncMock
 
 import pytest
 
-from ktui._adapters.changes.operations.delete_topics import DeleteTopics, write_warnings
-from ktui._adapters.changes.plan import TopicImpact
-from ktui._adapters.changes.topic_spec import DeleteTopic
+from ktui.adapters.changes.operations.delete_topics import DeleteTopics, write_warnings
+from ktui.adapters.changes.plan import TopicImpact
+from ktui.adapters.changes.topic_spec import DeleteTopic
 from tests.adapters.changes.in_memory_cluster import InMemoryCluster
 from tests.adapters.changes.operations.group_stage import Stage
 

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._adapters.changes.executor import ChangeExecutor
-from ktui._adapters.changes.operations.delete_user import DeleteUser
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.common.errors import RequestError
+from ktui.adapters.changes.executor import ChangeExecutor
+from ktui.adapters.changes.operations.delete_user import DeleteUser
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.errors import RequestError
 from tests.adapters.changes.in_memory_users import with_users
 
 

@@ -6,10 +6,10 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._adapters.changes.admin import ClusterInfo
-from ktui._adapters.changes.operations.reassign import Reassign
-from ktui._adapters.changes.plan import OutcomeState
-from ktui._adapters.common.errors import AuthorizationError, NoResponseError, NothingToDoError, RequestError
+from ktui.adapters.changes.admin import ClusterInfo
+from ktui.adapters.changes.operations.reassign import Reassign
+from ktui.adapters.changes.plan import OutcomeState
+from ktui.adapters.common.errors import AuthorizationError, NoResponseError, NothingToDoError, RequestError
 from tests.adapters.changes.audit_lines import Make
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.in_memory_cluster import InMemoryCluster

@@ -10,23 +10,23 @@ from unittest.mock import AsyncMock
 
 import pytest
 
-from ktui._adapters.changes.elections import plan_text
-from ktui._adapters.changes.elections.forecast import Candidate, ElectionForecast, OfflinePartition
-from ktui._adapters.changes.elections.stale_leaders import require_live_leaders
-from ktui._adapters.changes.executor import ChangeExecutor, ChangePaths
-from ktui._adapters.changes.operations.elect_unclean import ElectUnclean, forecast_documents, offline_topics
-from ktui._adapters.changes.plan import ChangeStage
-from ktui._adapters.changes.registry import operation_for
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.cluster.partitions import NOT_LOADED
-from ktui._adapters.common.errors import (
+from ktui.adapters.changes.elections import plan_text
+from ktui.adapters.changes.elections.forecast import Candidate, ElectionForecast, OfflinePartition
+from ktui.adapters.changes.elections.stale_leaders import require_live_leaders
+from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
+from ktui.adapters.changes.operations.elect_unclean import ElectUnclean, forecast_documents, offline_topics
+from ktui.adapters.changes.plan import ChangeStage
+from ktui.adapters.changes.registry import operation_for
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.cluster.partitions import NOT_LOADED
+from ktui.adapters.common.errors import (
     ConfigError,
     GuardError,
     NoResponseError,
     NothingToDoError,
     RequestError,
 )
-from ktui._adapters.rates.last_offsets import LastEndOffsets
+from ktui.adapters.rates.last_offsets import LastEndOffsets
 from tests.adapters.changes.audit_lines import phases
 from tests.adapters.changes.fake_admin import FIRST_ID, SECOND_ID, FakeAdmin
 from tests.adapters.changes.in_memory_cluster import InMemoryCluster

@@ -8,18 +8,18 @@ from unittest.mock import AsyncMock, Mock
 
 import pytest
 
-from ktui._adapters.changes.operations import fence_producer
-from ktui._adapters.changes.operations.fence_producer import FenceProducer, FenceProducerOperation
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.client.requests.transactions import Transaction
-from ktui._adapters.common.errors import (
+from ktui.adapters.changes.operations import fence_producer
+from ktui.adapters.changes.operations.fence_producer import FenceProducer, FenceProducerOperation
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.requests.transactions import Transaction
+from ktui.adapters.common.errors import (
     AuthorizationError,
     ConfigError,
     NoResponseError,
     RequestError,
 )
-from ktui._adapters.common.request_errors import kafka_error
+from ktui.adapters.common.request_errors import kafka_error
 from tests.adapters.changes.in_memory_transactions import InMemoryTransactions
 
 

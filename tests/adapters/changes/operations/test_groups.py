@@ -9,36 +9,36 @@ from typing import Any
 
 import pytest
 
-from ktui._adapters.changes.change import Change
-from ktui._adapters.changes.executor import ChangeExecutor
-from ktui._adapters.changes.groups.readers import ReadingGroup, consumer_warnings, find_consuming_groups
-from ktui._adapters.changes.groups.reset_change import (
+from ktui.adapters.changes.change import Change
+from ktui.adapters.changes.executor import ChangeExecutor
+from ktui.adapters.changes.groups.readers import ReadingGroup, consumer_warnings, find_consuming_groups
+from ktui.adapters.changes.groups.reset_change import (
     PlannedOffset,
     ResetOffsets,
     ResetTarget,
     parse_topic_selection,
     reset_from_file,
 )
-from ktui._adapters.changes.operations.delete_group import DeleteGroup
-from ktui._adapters.changes.operations.delete_group_offsets import DeleteGroupOffsets
-from ktui._adapters.changes.operations.delete_records import DeleteRecords
-from ktui._adapters.changes.operations.delete_topics import DeleteTopics
-from ktui._adapters.changes.plan import OutcomeState
-from ktui._adapters.changes.topic_spec import DeleteTopic
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.common.decoded_text import RecordPart
-from ktui._adapters.common.errors import (
+from ktui.adapters.changes.operations.delete_group import DeleteGroup
+from ktui.adapters.changes.operations.delete_group_offsets import DeleteGroupOffsets
+from ktui.adapters.changes.operations.delete_records import DeleteRecords
+from ktui.adapters.changes.operations.delete_topics import DeleteTopics
+from ktui.adapters.changes.plan import OutcomeState
+from ktui.adapters.changes.topic_spec import DeleteTopic
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.common.decoded_text import RecordPart
+from ktui.adapters.common.errors import (
     AuthorizationError,
     ConfigError,
     ConnectionLostError,
     RequestError,
     UnknownOutcomeError,
 )
-from ktui._adapters.common.masking import MaskRule
-from ktui._adapters.records.reading.record_stream import RecordStream
-from ktui._adapters.records.record import Record, TimestampType
+from ktui.adapters.common.masking import MaskRule
+from ktui.adapters.records.reading.record_stream import RecordStream
+from ktui.adapters.records.record import Record, TimestampType
 from tests.adapters.changes.in_memory_cluster import InMemoryCluster
 from tests.adapters.changes.operations.group_stage import MEMBER, Stage, stage
 from tests.adapters.groups.requests.assignments import assignment

@@ -4,23 +4,23 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._adapters.changes.change import Change
-from ktui._adapters.changes.operations.add_partitions import AddPartitions
-from ktui._adapters.changes.operations.clear_throttle import ClearThrottle
-from ktui._adapters.changes.operations.create_acls import CreateAcls
-from ktui._adapters.changes.operations.delete_acls import DeleteAcls
-from ktui._adapters.changes.operations.delete_group_offsets import DeleteGroupOffsets
-from ktui._adapters.changes.operations.delete_records import DeleteRecords
-from ktui._adapters.changes.operations.edit_connector import EditConnector
-from ktui._adapters.changes.operations.elect_leaders import ElectLeaders
-from ktui._adapters.changes.operations.register_schema import RegisterSchema
-from ktui._adapters.changes.operations.restart_connector import RestartConnector
-from ktui._adapters.changes.operations.set_compatibility import SetCompatibility
-from ktui._adapters.changes.operations.set_connector_offsets import SetConnectorOffsets
-from ktui._adapters.common.errors import NothingToDoError, RequestError
-from ktui._adapters.common.secret import Secret
-from ktui._adapters.connectors.offsets import parse_offsets
-from ktui._tui.cli.exits import ExitCode, exit_code_for
+from ktui.adapters.changes.change import Change
+from ktui.adapters.changes.operations.add_partitions import AddPartitions
+from ktui.adapters.changes.operations.clear_throttle import ClearThrottle
+from ktui.adapters.changes.operations.create_acls import CreateAcls
+from ktui.adapters.changes.operations.delete_acls import DeleteAcls
+from ktui.adapters.changes.operations.delete_group_offsets import DeleteGroupOffsets
+from ktui.adapters.changes.operations.delete_records import DeleteRecords
+from ktui.adapters.changes.operations.edit_connector import EditConnector
+from ktui.adapters.changes.operations.elect_leaders import ElectLeaders
+from ktui.adapters.changes.operations.register_schema import RegisterSchema
+from ktui.adapters.changes.operations.restart_connector import RestartConnector
+from ktui.adapters.changes.operations.set_compatibility import SetCompatibility
+from ktui.adapters.changes.operations.set_connector_offsets import SetConnectorOffsets
+from ktui.adapters.common.errors import NothingToDoError, RequestError
+from ktui.adapters.common.secret import Secret
+from ktui.adapters.connectors.offsets import parse_offsets
+from ktui.tui.cli.exits import ExitCode, exit_code_for
 from tests.adapters.changes.audit_lines import Make
 from tests.adapters.changes.examples import CONNECT, REGISTRY
 from tests.adapters.changes.fake_admin import FakeAdmin

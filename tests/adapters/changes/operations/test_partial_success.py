@@ -6,16 +6,16 @@ from dataclasses import replace
 
 import pytest
 
-from ktui._adapters.changes.change import Change
-from ktui._adapters.changes.operations.create_acls import CreateAcls
-from ktui._adapters.changes.operations.delete_acls import DeleteAcls
-from ktui._adapters.changes.operations.delete_records import DeleteRecords
-from ktui._adapters.changes.operations.delete_topics import DeleteTopics
-from ktui._adapters.changes.plan import ChangeOutcome, OutcomeState
-from ktui._adapters.changes.topic_spec import DeleteTopic
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.requests.change_result import ChangeResult
-from ktui._adapters.common.errors import (
+from ktui.adapters.changes.change import Change
+from ktui.adapters.changes.operations.create_acls import CreateAcls
+from ktui.adapters.changes.operations.delete_acls import DeleteAcls
+from ktui.adapters.changes.operations.delete_records import DeleteRecords
+from ktui.adapters.changes.operations.delete_topics import DeleteTopics
+from ktui.adapters.changes.plan import ChangeOutcome, OutcomeState
+from ktui.adapters.changes.topic_spec import DeleteTopic
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.requests.change_result import ChangeResult
+from ktui.adapters.common.errors import (
     AdapterError,
     ConnectError,
     ConnectionLostError,

@@ -9,12 +9,12 @@ from unittest.mock import AsyncMock
 
 import pytest
 
-from ktui._adapters.changes.executor import ChangeExecutor, ChangePaths
-from ktui._adapters.changes.operations.produce import Produce, Records
-from ktui._adapters.changes.plan import ChangeOutcome, ChangeProgress, ChangeStage, OutcomeState
-from ktui._adapters.changes.registry import operation_for
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.common.errors import (
+from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
+from ktui.adapters.changes.operations.produce import Produce, Records
+from ktui.adapters.changes.plan import ChangeOutcome, ChangeProgress, ChangeStage, OutcomeState
+from ktui.adapters.changes.registry import operation_for
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.errors import (
     AdapterError,
     AuthorizationError,
     ConfigError,
@@ -22,7 +22,7 @@ from ktui._adapters.common.errors import (
     RequestError,
     UnknownOutcomeError,
 )
-from ktui._adapters.records.writing.new_records import NewRecord, ProduceResult
+from ktui.adapters.records.writing.new_records import NewRecord, ProduceResult
 from tests.adapters.changes.examples import Given, with_orders
 from tests.adapters.changes.fake_admin import SECOND_ID, FakeAdmin
 

@@ -9,15 +9,15 @@ from typing import Any
 import click
 import pytest
 
-from ktui._adapters.changes.change import Change
-from ktui._adapters.changes.executor import ChangeExecutor, ChangePaths
-from ktui._adapters.changes.operations.delete_quota import DeleteQuota
-from ktui._adapters.changes.operations.set_quota import SetQuota
-from ktui._adapters.changes.plan import ChangePlan, OutcomeState
-from ktui._adapters.changes.quotas.quota_fields import limits_from_values
-from ktui._adapters.changes.registry import OPERATIONS_BY_NAME, operation_for
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.common.errors import (
+from ktui.adapters.changes.change import Change
+from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
+from ktui.adapters.changes.operations.delete_quota import DeleteQuota
+from ktui.adapters.changes.operations.set_quota import SetQuota
+from ktui.adapters.changes.plan import ChangePlan, OutcomeState
+from ktui.adapters.changes.quotas.quota_fields import limits_from_values
+from ktui.adapters.changes.registry import OPERATIONS_BY_NAME, operation_for
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.common.errors import (
     AuthorizationError,
     ConfigError,
     NothingToDoError,
@@ -25,7 +25,7 @@ from ktui._adapters.common.errors import (
     RequestError,
     UnknownOutcomeError,
 )
-from ktui._tui.cli.changes.change_command import ChangeCommand, parse_field_values
+from ktui.tui.cli.changes.change_command import ChangeCommand, parse_field_values
 from tests.adapters.changes.audit_lines import audit_lines
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.in_memory_quotas import ALICE, InMemoryQuotas

@@ -13,27 +13,27 @@ from unittest.mock import AsyncMock, Mock
 
 import pytest
 
-from ktui._adapters.changes.change import Change
-from ktui._adapters.changes.executor import ChangeExecutor, ChangePaths
-from ktui._adapters.changes.operations import reassign
-from ktui._adapters.changes.operations.cancel_reassignment import CancelReassignment
-from ktui._adapters.changes.operations.clear_throttle import ClearThrottle
-from ktui._adapters.changes.operations.reassign import Reassign, ReassignOperation
-from ktui._adapters.changes.optional_reads import UNKNOWN
-from ktui._adapters.changes.plan import ChangeOutcome, ChangeProgress, ChangeStage, OutcomeState
-from ktui._adapters.changes.reassignments import completion
-from ktui._adapters.changes.reassignments.broker_rates import ExistingRates
-from ktui._adapters.changes.reassignments.throttle import LEADER_RATE
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.common.errors import (
+from ktui.adapters.changes.change import Change
+from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
+from ktui.adapters.changes.operations import reassign
+from ktui.adapters.changes.operations.cancel_reassignment import CancelReassignment
+from ktui.adapters.changes.operations.clear_throttle import ClearThrottle
+from ktui.adapters.changes.operations.reassign import Reassign, ReassignOperation
+from ktui.adapters.changes.optional_reads import UNKNOWN
+from ktui.adapters.changes.plan import ChangeOutcome, ChangeProgress, ChangeStage, OutcomeState
+from ktui.adapters.changes.reassignments import completion
+from ktui.adapters.changes.reassignments.broker_rates import ExistingRates
+from ktui.adapters.changes.reassignments.throttle import LEADER_RATE
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.common.errors import (
     ConfigError,
     NoResponseError,
     NothingToDoError,
     RequestError,
     UnknownOutcomeError,
 )
-from ktui._adapters.placement.model import DEFAULT_LIMIT, BrokerUsage, Move, PlacementPlan
+from ktui.adapters.placement.model import DEFAULT_LIMIT, BrokerUsage, Move, PlacementPlan
 from tests.adapters.changes.audit_lines import audit_lines
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.in_memory_cluster import SlowCluster, with_orders

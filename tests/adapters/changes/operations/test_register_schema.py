@@ -8,13 +8,13 @@ from pathlib import Path
 
 import pytest
 
-from ktui._adapters.changes.executor import ChangeExecutor, ChangePaths
-from ktui._adapters.changes.operations.register_schema import RegisterSchema
-from ktui._adapters.changes.plan import ChangeOutcome, OutcomeState
-from ktui._adapters.changes.waiting import WaitPolicy
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.common.errors import RequestError, UnknownOutcomeError
-from ktui._adapters.schemas.subjects import SubjectRegistry
+from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
+from ktui.adapters.changes.operations.register_schema import RegisterSchema
+from ktui.adapters.changes.plan import ChangeOutcome, OutcomeState
+from ktui.adapters.changes.waiting import WaitPolicy
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.errors import RequestError, UnknownOutcomeError
+from ktui.adapters.schemas.subjects import SubjectRegistry
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.records.decoding.stub_registry import StubRegistry
 

@@ -6,13 +6,13 @@ from unittest.mock import Mock
 
 import pytest
 
-from ktui._adapters.changes.operations.remove_voter import RemoveVoter
-from ktui._adapters.changes.quorum.voter_operation import parse_directory_id
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.cluster.model import Mode
-from ktui._adapters.common.errors import GuardError, NoResponseError, RequestError, UnknownOutcomeError
-from ktui._adapters.parsing.fields import FieldTimeContext
+from ktui.adapters.changes.operations.remove_voter import RemoveVoter
+from ktui.adapters.changes.quorum.voter_operation import parse_directory_id
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.cluster.model import Mode
+from ktui.adapters.common.errors import GuardError, NoResponseError, RequestError, UnknownOutcomeError
+from ktui.adapters.parsing.fields import FieldTimeContext
 from tests.adapters.changes.in_memory_quorum import LOG_END, InMemoryQuorum
 
 DOWN_MS = 60_000

@@ -10,21 +10,21 @@ from unittest.mock import AsyncMock, Mock
 
 import pytest
 
-from ktui._adapters.changes.groups.reset_change import ResetOffsets, ResetTarget
-from ktui._adapters.changes.operations.reset_offsets import ResetOffsetsOperation
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.common.errors import (
+from ktui.adapters.changes.groups.reset_change import ResetOffsets, ResetTarget
+from ktui.adapters.changes.operations.reset_offsets import ResetOffsetsOperation
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.common.errors import (
     AdapterError,
     ConfigError,
     GuardError,
     RequestError,
     UnknownOutcomeError,
 )
-from ktui._adapters.parsing.fields import ZonedTimestamp
-from ktui._adapters.records.reading.record_stream import RecordStream
-from ktui._adapters.records.record import Record, TimestampType
+from ktui.adapters.parsing.fields import ZonedTimestamp
+from ktui.adapters.records.reading.record_stream import RecordStream
+from ktui.adapters.records.record import Record, TimestampType
 from tests.adapters.changes.in_memory_cluster import InMemoryCluster
 from tests.adapters.changes.in_memory_groups import with_groups
 from tests.adapters.changes.operations.group_stage import Stage

@@ -7,15 +7,15 @@ from unittest.mock import AsyncMock, Mock
 
 import pytest
 
-from ktui._adapters.backups.group_offsets import TopicGroups
-from ktui._adapters.changes.guard import GuardName
-from ktui._adapters.changes.operations import restore_planning
-from ktui._adapters.changes.registry import operation_for
-from ktui._adapters.changes.restores.request import TIMESTAMP_TYPE, RestoreTopic
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.client.requests.change_result import ChangeResult
-from ktui._adapters.cluster.model import Mode
-from ktui._adapters.common.errors import AuthorizationError, ConfigError, NoResponseError
+from ktui.adapters.backups.group_offsets import TopicGroups
+from ktui.adapters.changes.guard import GuardName
+from ktui.adapters.changes.operations import restore_planning
+from ktui.adapters.changes.registry import operation_for
+from ktui.adapters.changes.restores.request import TIMESTAMP_TYPE, RestoreTopic
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.requests.change_result import ChangeResult
+from ktui.adapters.cluster.model import Mode
+from ktui.adapters.common.errors import AuthorizationError, ConfigError, NoResponseError
 from tests.adapters.changes.in_memory_cluster import InMemoryCluster
 from tests.adapters.changes.in_memory_quotas import InMemoryQuotas
 from tests.adapters.changes.operations.group_stage import MEMBER

@@ -10,19 +10,19 @@ from unittest.mock import AsyncMock, Mock
 
 import pytest
 
-from ktui._adapters.backups.upload import Upload
-from ktui._adapters.backups.verification import verify_backup
-from ktui._adapters.changes.evidence import ChangeEvidence
-from ktui._adapters.changes.operations import restore_steps
-from ktui._adapters.changes.restores import target as restore_target
-from ktui._adapters.changes.restores.request import RestoreTarget, RestoreTopic
-from ktui._adapters.changes.restores.target import TopicState, find_conflicts, unusable_reason
-from ktui._adapters.changes.waiting import WaitPolicy
-from ktui._adapters.client.producer import Producer, ProducerBatch
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.client.types import OffsetRange, TopicDescription
-from ktui._adapters.common.errors import AuthorizationError, GuardError, NoResponseError
-from ktui._adapters.common.request_errors import kafka_error
+from ktui.adapters.backups.upload import Upload
+from ktui.adapters.backups.verification import verify_backup
+from ktui.adapters.changes.evidence import ChangeEvidence
+from ktui.adapters.changes.operations import restore_steps
+from ktui.adapters.changes.restores import target as restore_target
+from ktui.adapters.changes.restores.request import RestoreTarget, RestoreTopic
+from ktui.adapters.changes.restores.target import TopicState, find_conflicts, unusable_reason
+from ktui.adapters.changes.waiting import WaitPolicy
+from ktui.adapters.client.producer import Producer, ProducerBatch
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.types import OffsetRange, TopicDescription
+from ktui.adapters.common.errors import AuthorizationError, GuardError, NoResponseError
+from ktui.adapters.common.request_errors import kafka_error
 from tests.support.backups import stored, write_backup
 
 

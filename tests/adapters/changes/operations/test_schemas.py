@@ -11,17 +11,17 @@ from unittest.mock import Mock
 
 import pytest
 
-from ktui._adapters.changes.executor import ChangeExecutor, ChangePaths
-from ktui._adapters.changes.operations.delete_schema import DeleteSchema
-from ktui._adapters.changes.operations.register_schema import RegisterSchema
-from ktui._adapters.changes.operations.set_compatibility import SetCompatibility
-from ktui._adapters.changes.plan import ChangeOutcome, ChangeProgress, ChangeStage, OutcomeState
-from ktui._adapters.changes.registry import operation_for
-from ktui._adapters.changes.waiting import WaitPolicy
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.common.errors import ConfigError, ConnectionLostError, RequestError, UnknownOutcomeError
-from ktui._adapters.records.decoding.registry_client import RegistryError
-from ktui._adapters.schemas.subjects import SubjectRegistry, SubjectVersion
+from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
+from ktui.adapters.changes.operations.delete_schema import DeleteSchema
+from ktui.adapters.changes.operations.register_schema import RegisterSchema
+from ktui.adapters.changes.operations.set_compatibility import SetCompatibility
+from ktui.adapters.changes.plan import ChangeOutcome, ChangeProgress, ChangeStage, OutcomeState
+from ktui.adapters.changes.registry import operation_for
+from ktui.adapters.changes.waiting import WaitPolicy
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.errors import ConfigError, ConnectionLostError, RequestError, UnknownOutcomeError
+from ktui.adapters.records.decoding.registry_client import RegistryError
+from ktui.adapters.schemas.subjects import SubjectRegistry, SubjectVersion
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.pauses import record_pauses
 from tests.adapters.schemas.stateful_registry import (

@@ -8,12 +8,12 @@ from unittest.mock import AsyncMock
 
 import pytest
 
-from ktui._adapters.changes.operations.reset_connector_offsets import ResetConnectorOffsets
-from ktui._adapters.changes.operations.set_connector_offsets import SetConnectorOffsets
-from ktui._adapters.changes.registry import operation_for
-from ktui._adapters.common.errors import GuardError, RequestError
-from ktui._adapters.connectors.model import Connector
-from ktui._adapters.connectors.offsets import parse_offsets
+from ktui.adapters.changes.operations.reset_connector_offsets import ResetConnectorOffsets
+from ktui.adapters.changes.operations.set_connector_offsets import SetConnectorOffsets
+from ktui.adapters.changes.registry import operation_for
+from ktui.adapters.common.errors import GuardError, RequestError
+from ktui.adapters.connectors.model import Connector
+from ktui.adapters.connectors.offsets import parse_offsets
 from tests.adapters.changes.fake_worker import FakeWorker
 from tests.support.decoded import decoded
 

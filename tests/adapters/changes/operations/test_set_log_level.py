@@ -7,15 +7,15 @@ from dataclasses import replace
 
 import pytest
 
-from ktui._adapters.changes import log_level_timers as timers_module
-from ktui._adapters.changes.executor import ChangeExecutor, ChangePaths
-from ktui._adapters.changes.lock import WriteLock
-from ktui._adapters.changes.log_level_timers import LogLevelTimers
-from ktui._adapters.changes.operations.set_log_level import SetLogLevel
-from ktui._adapters.changes.waiting import WaitPolicy
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.common.errors import AdapterError, NothingToDoError, RequestError
+from ktui.adapters.changes import log_level_timers as timers_module
+from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
+from ktui.adapters.changes.lock import WriteLock
+from ktui.adapters.changes.log_level_timers import LogLevelTimers
+from ktui.adapters.changes.operations.set_log_level import SetLogLevel
+from ktui.adapters.changes.waiting import WaitPolicy
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.errors import AdapterError, NothingToDoError, RequestError
 from tests.adapters.changes.audit_lines import phases
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.in_memory_incidents import InMemoryLoggers

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._adapters.changes.operations.stop_connector import StopConnectorOperation
-from ktui._adapters.connectors.model import Connector, ConnectorTask
+from ktui.adapters.changes.operations.stop_connector import StopConnectorOperation
+from ktui.adapters.connectors.model import Connector, ConnectorTask
 from tests.support.decoded import decoded
 
 

@@ -7,18 +7,18 @@ from dataclasses import replace
 
 import pytest
 
-from ktui._adapters.changes.change import CLUSTER_RESOURCE, SubjectKind
-from ktui._adapters.changes.executor import ChangePaths
-from ktui._adapters.changes.guard import GuardName
-from ktui._adapters.changes.kafka_admin import BrokerAdmin
-from ktui._adapters.changes.operations.abort_transaction import AbortTransaction
-from ktui._adapters.changes.operations.fence_producer import FenceProducer
-from ktui._adapters.changes.plan import OutcomeState
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.client.protocol.acl_operation import AclOperation
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.common.errors import ConfigError, GuardError, RequestError, UnknownOutcomeError
+from ktui.adapters.changes.change import CLUSTER_RESOURCE, SubjectKind
+from ktui.adapters.changes.executor import ChangePaths
+from ktui.adapters.changes.guard import GuardName
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
+from ktui.adapters.changes.operations.abort_transaction import AbortTransaction
+from ktui.adapters.changes.operations.fence_producer import FenceProducer
+from ktui.adapters.changes.plan import OutcomeState
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.common.errors import ConfigError, GuardError, RequestError, UnknownOutcomeError
 from tests.adapters.changes.audit_lines import Make, phases
 from tests.adapters.changes.fake_admin import FakeAdmin, _FakePool
 from tests.adapters.changes.in_memory_transactions import (

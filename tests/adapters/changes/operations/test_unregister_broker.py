@@ -7,16 +7,16 @@ from unittest.mock import Mock
 
 import pytest
 
-from ktui._adapters.changes.operations.unregister_broker import (
+from ktui.adapters.changes.operations.unregister_broker import (
     UnregisterBroker,
     _offline_warnings,
     _plan_warnings,
 )
-from ktui._adapters.changes.registry import operation_for
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.cluster.model import Mode
-from ktui._adapters.common.errors import RequestError, UnknownOutcomeError
+from ktui.adapters.changes.registry import operation_for
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.cluster.model import Mode
+from ktui.adapters.common.errors import RequestError, UnknownOutcomeError
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.in_memory_cluster import InMemoryCluster
 from tests.tui.builders import kraft, partition, topic

@@ -6,14 +6,14 @@ from dataclasses import replace
 
 import pytest
 
-from ktui._adapters.changes.change import Change
-from ktui._adapters.changes.executor import ChangeExecutor, ChangePaths
-from ktui._adapters.changes.operations.delete_user import DeleteUser
-from ktui._adapters.changes.operations.set_user import SetUser
-from ktui._adapters.changes.plan import ChangeOutcome, OutcomeState
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.common.errors import (
+from ktui.adapters.changes.change import Change
+from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
+from ktui.adapters.changes.operations.delete_user import DeleteUser
+from ktui.adapters.changes.operations.set_user import SetUser
+from ktui.adapters.changes.plan import ChangeOutcome, OutcomeState
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.errors import (
     AuthorizationError,
     ConfigError,
     ConnectionLostError,
@@ -21,7 +21,7 @@ from ktui._adapters.common.errors import (
     RequestError,
     UnknownOutcomeError,
 )
-from ktui._adapters.common.secret import Secret
+from ktui.adapters.common.secret import Secret
 from tests.adapters.changes.audit_lines import Make, audit_lines
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.in_memory_users import NEW, OLD, InMemoryUsers, with_users

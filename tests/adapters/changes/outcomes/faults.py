@@ -9,9 +9,9 @@ from dataclasses import dataclass, field
 from enum import Enum
 from typing import Any, Final
 
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.requests.change_result import ChangeResult
-from ktui._adapters.common.errors import (
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.requests.change_result import ChangeResult
+from ktui.adapters.common.errors import (
     AdapterError,
     AuthorizationError,
     ConnectError,
@@ -20,7 +20,7 @@ from ktui._adapters.common.errors import (
     NoResponseError,
     UnknownOutcomeError,
 )
-from ktui._adapters.records.decoding.registry_client import (
+from ktui.adapters.records.decoding.registry_client import (
     RegistryError,
     RegistryRejectedError,
     RegistryResponseLostError,

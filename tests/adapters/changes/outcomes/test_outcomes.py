@@ -16,26 +16,26 @@ from uuid import uuid4
 
 import pytest
 
-from ktui._adapters.changes import evidence as endings
-from ktui._adapters.changes import executor as gate
-from ktui._adapters.changes.change import Change
-from ktui._adapters.changes.evidence import ChangeEvidence
-from ktui._adapters.changes.executor import ChangeExecutor, ChangePaths
-from ktui._adapters.changes.operations.alter_config import AlterConfig
-from ktui._adapters.changes.operations.produce import Produce, ProduceProgress
-from ktui._adapters.changes.operations.reassign import Reassign
-from ktui._adapters.changes.operations.set_user import SetUser
-from ktui._adapters.changes.plan import ChangeOutcome, ChangePlan, ChangeProgress, OutcomeState
-from ktui._adapters.changes.reassignments.batched.journal import MoveJournal
-from ktui._adapters.changes.reassignments.batched.journal_file import find_journal
-from ktui._adapters.changes.reassignments.throttle import CLEAR_THROTTLE_COMMAND
-from ktui._adapters.changes.registry import OPERATIONS_BY_NAME
-from ktui._adapters.changes.topics.configs import ConfigOwner
-from ktui._adapters.changes.users.credentials import MECHANISMS
-from ktui._adapters.changes.waiting import WaitPolicy
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.common.errors import AdapterError, GuardError, RequestError, UnknownOutcomeError
-from ktui._adapters.common.secret import Secret
+from ktui.adapters.changes import evidence as endings
+from ktui.adapters.changes import executor as gate
+from ktui.adapters.changes.change import Change
+from ktui.adapters.changes.evidence import ChangeEvidence
+from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
+from ktui.adapters.changes.operations.alter_config import AlterConfig
+from ktui.adapters.changes.operations.produce import Produce, ProduceProgress
+from ktui.adapters.changes.operations.reassign import Reassign
+from ktui.adapters.changes.operations.set_user import SetUser
+from ktui.adapters.changes.plan import ChangeOutcome, ChangePlan, ChangeProgress, OutcomeState
+from ktui.adapters.changes.reassignments.batched.journal import MoveJournal
+from ktui.adapters.changes.reassignments.batched.journal_file import find_journal
+from ktui.adapters.changes.reassignments.throttle import CLEAR_THROTTLE_COMMAND
+from ktui.adapters.changes.registry import OPERATIONS_BY_NAME
+from ktui.adapters.changes.topics.configs import ConfigOwner
+from ktui.adapters.changes.users.credentials import MECHANISMS
+from ktui.adapters.changes.waiting import WaitPolicy
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.errors import AdapterError, GuardError, RequestError, UnknownOutcomeError
+from ktui.adapters.common.secret import Secret
 from tests.adapters.changes.examples import EXAMPLES, Example
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.in_memory_users import NEW

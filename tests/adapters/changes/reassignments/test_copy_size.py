@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from ktui._adapters.changes.reassignments.copy_size import describe_copy_size
-from ktui._adapters.client.requests.log_dirs import LogDirs
-from ktui._adapters.cluster.model import LogDirUsage
+from ktui.adapters.changes.reassignments.copy_size import describe_copy_size
+from ktui.adapters.client.requests.log_dirs import LogDirs
+from ktui.adapters.cluster.model import LogDirUsage
 
 GIB = 1 << 30
 NOW = {("orders", 0): (1, 2), ("orders", 1): (1, 2)}

@@ -7,9 +7,9 @@ from dataclasses import replace
 
 import pytest
 
-from ktui._adapters.changes.executor import ChangeExecutor
-from ktui._adapters.changes.operations.reassign import Reassign
-from ktui._adapters.common.errors import GuardError
+from ktui.adapters.changes.executor import ChangeExecutor
+from ktui.adapters.changes.operations.reassign import Reassign
+from ktui.adapters.common.errors import GuardError
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.in_memory_cluster import InMemoryCluster
 

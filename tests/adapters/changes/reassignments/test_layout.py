@@ -7,15 +7,15 @@ from typing import Any
 
 import pytest
 
-from ktui._adapters.changes.operations.reassign import Reassign, ReassignOperation
-from ktui._adapters.changes.reassignments.layout import build_layout, read_layout
-from ktui._adapters.changes.reassignments.request import ReassignmentRequest
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.client.requests.log_dirs import LogDirs
-from ktui._adapters.client.requests.reassignments import Reassignment
-from ktui._adapters.common.errors import NoResponseError, RequestError
-from ktui._adapters.placement.model import Move, PartitionState, PlacementPlan
+from ktui.adapters.changes.operations.reassign import Reassign, ReassignOperation
+from ktui.adapters.changes.reassignments.layout import build_layout, read_layout
+from ktui.adapters.changes.reassignments.request import ReassignmentRequest
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.requests.log_dirs import LogDirs
+from ktui.adapters.client.requests.reassignments import Reassignment
+from ktui.adapters.common.errors import NoResponseError, RequestError
+from ktui.adapters.placement.model import Move, PartitionState, PlacementPlan
 from tests.adapters.changes.audit_lines import Make
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.in_memory_cluster import InMemoryCluster, with_orders

@@ -6,16 +6,16 @@ from typing import Any
 
 import pytest
 
-from ktui._adapters.changes.reassignments import move_throttle
-from ktui._adapters.changes.reassignments.move_throttle import ReassignmentThrottle, ThrottleRemoval
-from ktui._adapters.changes.reassignments.progress import fetch_reassignments
-from ktui._adapters.changes.reassignments.throttle import (
+from ktui.adapters.changes.reassignments import move_throttle
+from ktui.adapters.changes.reassignments.move_throttle import ReassignmentThrottle, ThrottleRemoval
+from ktui.adapters.changes.reassignments.progress import fetch_reassignments
+from ktui.adapters.changes.reassignments.throttle import (
     FOLLOWER_RATE,
     FOLLOWER_REPLICAS,
     LEADER_RATE,
     LEADER_REPLICAS,
 )
-from ktui._adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.codec import ApiKey
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.in_memory_cluster import InMemoryCluster, with_orders
 

@@ -8,8 +8,8 @@ from typing import Any
 
 import pytest
 
-from ktui._adapters.changes.reassignments.reassignment_file import read_reassignment_file
-from ktui._adapters.common.errors import ConfigError
+from ktui.adapters.changes.reassignments.reassignment_file import read_reassignment_file
+from ktui.adapters.common.errors import ConfigError
 
 
 def row(**changed: object) -> dict[str, object]:

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._adapters.changes.reassignments.replacement import replacement_warnings
-from ktui._adapters.client.requests.reassignments import Reassignment
-from ktui._adapters.cluster.model import Mode
+from ktui.adapters.changes.reassignments.replacement import replacement_warnings
+from ktui.adapters.client.requests.reassignments import Reassignment
+from ktui.adapters.cluster.model import Mode
 
 KEY = ("orders", 0)
 RUNNING = {KEY: Reassignment(adding=(1,), removing=(3,), replicas=(2, 1, 3))}

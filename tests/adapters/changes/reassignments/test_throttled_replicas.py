@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._adapters.changes.reassignments.throttled_replicas import (
+from ktui.adapters.changes.reassignments.throttled_replicas import (
     add_entries,
     entries_to_keep,
     has_empty_entry,

@@ -6,15 +6,15 @@ from unittest.mock import AsyncMock
 
 import pytest
 
-from ktui._adapters.changes.operations.alter_config import AlterConfig
-from ktui._adapters.changes.operations.alter_configs import build_config_change
-from ktui._adapters.changes.operations.delete_topics import DeleteTopics
-from ktui._adapters.changes.topic_spec import DeleteTopic
-from ktui._adapters.changes.topics.config_risks import config_warnings
-from ktui._adapters.changes.topics.config_warnings import new_topic_risks
-from ktui._adapters.changes.topics.configs import ConfigOwner
-from ktui._adapters.common.errors import GuardError
-from ktui._tui.cli.changes import run_change
+from ktui.adapters.changes.operations.alter_config import AlterConfig
+from ktui.adapters.changes.operations.alter_configs import build_config_change
+from ktui.adapters.changes.operations.delete_topics import DeleteTopics
+from ktui.adapters.changes.topic_spec import DeleteTopic
+from ktui.adapters.changes.topics.config_risks import config_warnings
+from ktui.adapters.changes.topics.config_warnings import new_topic_risks
+from ktui.adapters.changes.topics.configs import ConfigOwner
+from ktui.adapters.common.errors import GuardError
+from ktui.tui.cli.changes import run_change
 from tests.adapters.changes.audit_lines import Make
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.in_memory_cluster import InMemoryCluster, with_orders

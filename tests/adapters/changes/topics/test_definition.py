@@ -8,9 +8,9 @@ from pathlib import Path
 
 import pytest
 
-from ktui._adapters.changes.topic_spec import CreateTopic
-from ktui._adapters.changes.topics.definition import load_definition, newest_backup, newest_definition
-from ktui._adapters.common.errors import ConfigError
+from ktui.adapters.changes.topic_spec import CreateTopic
+from ktui.adapters.changes.topics.definition import load_definition, newest_backup, newest_definition
+from ktui.adapters.common.errors import ConfigError
 
 SAVED = '{"name": "orders", "partitions": 2, "replication_factor": 2, "configs": null, "cluster_id": "a"}'
 ORDERS = CreateTopic("orders", 2, 2)

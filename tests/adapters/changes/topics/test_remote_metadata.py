@@ -6,13 +6,13 @@ from dataclasses import replace
 
 import pytest
 
-from ktui._adapters.changes.operations.add_partitions import AddPartitions
-from ktui._adapters.changes.operations.delete_records import DeleteRecords
-from ktui._adapters.changes.operations.produce import Produce
-from ktui._adapters.cluster.topics import Topic
-from ktui._adapters.common.errors import GuardError
-from ktui._adapters.records.writing.new_records import NewRecord
-from ktui._tui.views.topics.rows import is_listed
+from ktui.adapters.changes.operations.add_partitions import AddPartitions
+from ktui.adapters.changes.operations.delete_records import DeleteRecords
+from ktui.adapters.changes.operations.produce import Produce
+from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.common.errors import GuardError
+from ktui.adapters.records.writing.new_records import NewRecord
+from ktui.tui.views.topics.rows import is_listed
 from tests.adapters.changes.audit_lines import Make
 from tests.adapters.changes.examples import Given
 from tests.adapters.changes.fake_admin import FakeAdmin

@@ -2,10 +2,10 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._adapters.changes.admin import TopicDefaults
-from ktui._adapters.changes.topic_spec import CreateTopic
-from ktui._adapters.changes.topics.config_risks import config_warnings
-from ktui._adapters.changes.topics.warnings import create_warnings
+from ktui.adapters.changes.admin import TopicDefaults
+from ktui.adapters.changes.topic_spec import CreateTopic
+from ktui.adapters.changes.topics.config_risks import config_warnings
+from ktui.adapters.changes.topics.warnings import create_warnings
 
 
 def min_isr_warnings(factor: int, min_isr: int, *, is_strict: bool) -> list[str]:

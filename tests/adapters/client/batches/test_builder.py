@@ -7,11 +7,11 @@ import random
 import pytest
 from aiokafka.record.default_records import DefaultRecordBatch, DefaultRecordBatchBuilder
 
-from ktui._adapters.client.batches.builder import BatchBuilder, ProducerId
-from ktui._adapters.client.batches.python_reader import read_plain_records
-from ktui._adapters.client.batches.record_batch import parse_batches
-from ktui._adapters.records.writing.new_records import NewRecord
-from ktui._adapters.records.writing.record_sizes import batch_size
+from ktui.adapters.client.batches.builder import BatchBuilder, ProducerId
+from ktui.adapters.client.batches.python_reader import read_plain_records
+from ktui.adapters.client.batches.record_batch import parse_batches
+from ktui.adapters.records.writing.new_records import NewRecord
+from ktui.adapters.records.writing.record_sizes import batch_size
 
 NOW = 1_798_000_000_000
 

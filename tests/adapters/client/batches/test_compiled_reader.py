@@ -10,17 +10,17 @@ from typing import Any
 import cramjam
 import pytest
 
-from ktui._adapters.client.batches.compiled_reader import (
+from ktui.adapters.client.batches.compiled_reader import (
     RECORDS_PER_CHUNK,
     decompress_records,
     first_keys,
     is_intact,
     iter_record_chunks,
 )
-from ktui._adapters.client.batches.python_reader import read_plain_records
-from ktui._adapters.client.batches.record_batch import HEADER_BYTES, parse_batches
-from ktui._adapters.client.protocol.compression import decompress
-from ktui._adapters.common.errors import AdapterError, NotSupportedError, ProtocolError
+from ktui.adapters.client.batches.python_reader import read_plain_records
+from ktui.adapters.client.batches.record_batch import HEADER_BYTES, parse_batches
+from ktui.adapters.client.protocol.compression import decompress
+from ktui.adapters.common.errors import AdapterError, NotSupportedError, ProtocolError
 from tests.adapters.records.reading.batch_builders import (
     SampleRecord,
     batch,

@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from ktui._adapters.client.batches.verified import DamageKind, read_batches
+from ktui.adapters.client.batches.verified import DamageKind, read_batches
 from tests.adapters.records.reading.batch_builders import SampleRecord, batch, legacy, some_records
 
 EPOCH_BYTES = range(12, 16)

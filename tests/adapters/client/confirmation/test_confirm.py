@@ -9,24 +9,24 @@ from unittest.mock import AsyncMock
 
 import pytest
 
-from ktui._adapters.authentication.client_properties import parse_security
-from ktui._adapters.changes.executor import ChangeExecutor
-from ktui._adapters.changes.groups.coordinators import require_group
-from ktui._adapters.changes.groups.reset_change import ResetOffsets, ResetTarget
-from ktui._adapters.changes.kafka_admin import BrokerAdmin
-from ktui._adapters.changes.operations.delete_records import DeleteRecords
-from ktui._adapters.changes.topic_checks import TopicMissingError, require_topic
-from ktui._adapters.changes.topic_spec import DeleteTopic
-from ktui._adapters.client.client import KafkaClient
-from ktui._adapters.client.confirmation.confirm import MAX_TOPICS, MetadataCheck
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.connections.link import VersionRange
-from ktui._adapters.client.doubt import Verdict
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.client.requests.cluster_id import verified_pool
-from ktui._adapters.cluster.model import Mode
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.errors import (
+from ktui.adapters.authentication.client_properties import parse_security
+from ktui.adapters.changes.executor import ChangeExecutor
+from ktui.adapters.changes.groups.coordinators import require_group
+from ktui.adapters.changes.groups.reset_change import ResetOffsets, ResetTarget
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
+from ktui.adapters.changes.operations.delete_records import DeleteRecords
+from ktui.adapters.changes.topic_checks import TopicMissingError, require_topic
+from ktui.adapters.changes.topic_spec import DeleteTopic
+from ktui.adapters.client.client import KafkaClient
+from ktui.adapters.client.confirmation.confirm import MAX_TOPICS, MetadataCheck
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.link import VersionRange
+from ktui.adapters.client.doubt import Verdict
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.requests.cluster_id import verified_pool
+from ktui.adapters.cluster.model import Mode
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import (
     AdapterError,
     ConnectError,
     ConnectStep,
@@ -34,9 +34,9 @@ from ktui._adapters.common.errors import (
     NoResponseError,
     RequestError,
 )
-from ktui._adapters.live.metadata_notes import MetadataNotes, collecting
-from ktui._adapters.live.oneshot import open_cluster
-from ktui._adapters.polling.scope import LIVE, WHOLE_CLUSTER
+from ktui.adapters.live.metadata_notes import MetadataNotes, collecting
+from ktui.adapters.live.oneshot import open_cluster
+from ktui.adapters.polling.scope import LIVE, WHOLE_CLUSTER
 from tests.support.clusters.log_cluster import FakePartition
 from tests.support.clusters.wired_cluster import ALIAS, WiredCluster
 from tests.support.virtual_time import run_virtual
@@ -343,7 +343,7 @@ def test_any_report_collects_the_doubts_about_its_metadata(cluster, run, unreach
 def test_change_outwaits_the_session_of_a_killed_controller_if_other_brokers_are_reachable(
     cluster, run, monkeypatch, port, typed_s, waits
 ):
-    monkeypatch.setattr("ktui._adapters.client.client.read_mode", AsyncMock(return_value=Mode.ZOOKEEPER))
+    monkeypatch.setattr("ktui.adapters.client.client.read_mode", AsyncMock(return_value=Mode.ZOOKEEPER))
 
     async def work():
         now = asyncio.get_running_loop().time

@@ -6,12 +6,12 @@ import asyncio
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 
-from ktui._adapters.authentication.client_properties import parse_security
-from ktui._adapters.authentication.security import Security
-from ktui._adapters.client.connections.connection import ConnectionOpener
-from ktui._adapters.client.connections.lane import Lane
-from ktui._adapters.client.connections.pool import BrokerPool
-from ktui._adapters.common.errors import AuthenticationError
+from ktui.adapters.authentication.client_properties import parse_security
+from ktui.adapters.authentication.security import Security
+from ktui.adapters.client.connections.connection import ConnectionOpener
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.common.errors import AuthenticationError
 from tests.adapters.client.connections.sasl_stubs import (
     AUTHENTICATE,
     HANDSHAKE,

@@ -12,7 +12,7 @@ from typing import Any, NamedTuple, get_args
 from kio.schema.errors import ErrorCode
 from kio.serial import entity_reader, entity_writer
 
-from ktui._adapters.client.connections.link import VersionRange
+from ktui.adapters.client.connections.link import VersionRange
 from tests.support.kio_schemas import load_request_schema, load_response_schema
 
 

@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 
-from ktui._adapters.authentication.security import PLAINTEXT, Security
-from ktui._adapters.client.connections.pool import BrokerPool
-from ktui._adapters.common.addresses import parse_addresses
+from ktui.adapters.authentication.security import PLAINTEXT, Security
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.common.addresses import parse_addresses
 from tests.adapters.client.connections.sasl_stubs import AUTHENTICATE, HANDSHAKE, handshake_response, verdict
 from tests.adapters.client.connections.stub import METADATA, Stub, running
 from tests.support.network.slow_link import SlowLink

@@ -9,8 +9,8 @@ from collections.abc import AsyncIterator, Callable, Mapping
 from contextlib import asynccontextmanager
 from dataclasses import dataclass, field
 
-from ktui._adapters.client.connections.request_frames import API_VERSIONS
-from ktui._adapters.common.addresses import Address
+from ktui.adapters.client.connections.request_frames import API_VERSIONS
+from ktui.adapters.common.addresses import Address
 
 METADATA = 3
 CREATE_TOPICS = 19

@@ -11,13 +11,13 @@ from pathlib import Path
 
 import pytest
 
-from ktui._adapters.authentication import login_limiter
-from ktui._adapters.authentication.client_properties import read_security
-from ktui._adapters.authentication.security import Security
-from ktui._adapters.client.connections.connection import ConnectionOpener
-from ktui._adapters.client.connections.lane import Lane
-from ktui._adapters.client.connections.pool import BrokerPool
-from ktui._adapters.common.errors import AdapterError, AuthenticationError, ConnectError
+from ktui.adapters.authentication import login_limiter
+from ktui.adapters.authentication.client_properties import read_security
+from ktui.adapters.authentication.security import Security
+from ktui.adapters.client.connections.connection import ConnectionOpener
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.common.errors import AdapterError, AuthenticationError, ConnectError
 from tests.adapters.client.connections.authenticating_cluster import DAY, HOUR, MINUTE, Cluster, login
 from tests.adapters.client.connections.sasl_stubs import (
     AUTHENTICATE,

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._adapters.client.connections.backoff import Backoff
-from ktui._adapters.common.errors import ConnectError, ConnectStep
+from ktui.adapters.client.connections.backoff import Backoff
+from ktui.adapters.common.errors import ConnectError, ConnectStep
 
 SILENT = ConnectError("h:1", ConnectStep.CONNECT, "no response within 3 s")
 REFUSED = ConnectError("h:1", ConnectStep.CONNECT, "connection refused")

@@ -11,11 +11,11 @@ from pathlib import Path
 import pytest
 
 import ktui
-from ktui._adapters.client.connections.codec import ApiKey, exchange, get_codec, negotiate_version, supports
-from ktui._adapters.client.connections.link import VersionRange
-from ktui._adapters.client.protocol.error_codes import error_code_name
-from ktui._adapters.client.protocol.response_check import check_lengths
-from ktui._adapters.common.errors import NotSupportedError, ProtocolError
+from ktui.adapters.client.connections.codec import ApiKey, exchange, get_codec, negotiate_version, supports
+from ktui.adapters.client.connections.link import VersionRange
+from ktui.adapters.client.protocol.error_codes import error_code_name
+from ktui.adapters.client.protocol.response_check import check_lengths
+from ktui.adapters.common.errors import NotSupportedError, ProtocolError
 from tests.adapters.client.connections.scripted_link import ScriptedLink, response, scripted
 
 
@@ -153,7 +153,7 @@ def test_length_check_rejects_a_response_that_is_one_byte_shorter_than_its_schem
 
 
 def test_importing_a_request_module_does_not_import_the_kio_library() -> None:
-    code = "import sys, ktui._adapters.client.requests.describe_quorum; print('kio' in sys.modules)"
+    code = "import sys, ktui.adapters.client.requests.describe_quorum; print('kio' in sys.modules)"
     path = os.environ | {"PYTHONPATH": str(Path(ktui.__file__).parents[1])}
     done = subprocess.run([sys.executable, "-c", code], capture_output=True, text=True, check=True, env=path)
     assert done.stdout.strip() == "False"

@@ -18,14 +18,14 @@ from collections.abc import Callable, Iterator
 
 import pytest
 
-from ktui._adapters.authentication.security import PLAINTEXT
-from ktui._adapters.client.connections import connection, dial
-from ktui._adapters.client.connections.connection import MAX_RESPONSE_BYTES, Connection, ConnectionOpener
-from ktui._adapters.client.connections.link import VersionRange
-from ktui._adapters.client.connections.request_frames import API_VERSIONS, RawRequest
-from ktui._adapters.client.connections.resolve import Resolver
-from ktui._adapters.common.addresses import Address, parse_addresses
-from ktui._adapters.common.errors import ConnectError, ConnectionLostError, ConnectStep, ProtocolError
+from ktui.adapters.authentication.security import PLAINTEXT
+from ktui.adapters.client.connections import connection, dial
+from ktui.adapters.client.connections.connection import MAX_RESPONSE_BYTES, Connection, ConnectionOpener
+from ktui.adapters.client.connections.link import VersionRange
+from ktui.adapters.client.connections.request_frames import API_VERSIONS, RawRequest
+from ktui.adapters.client.connections.resolve import Resolver
+from ktui.adapters.common.addresses import Address, parse_addresses
+from ktui.adapters.common.errors import ConnectError, ConnectionLostError, ConnectStep, ProtocolError
 from tests.adapters.client.connections.stub import (
     METADATA,
     ReceivedRequest,
@@ -144,10 +144,10 @@ async def test_each_resolved_address_is_tried_once_if_all_refuse_the_connection(
 def test_hung_dns_lookup_does_not_delay_process_exit() -> None:
     program = """
         import asyncio, socket, threading
-        from ktui._adapters.common.addresses import Address
-        from ktui._adapters.common.errors import ConnectError
-        from ktui._adapters.client.connections.connection import ConnectionOpener
-        from ktui._adapters.authentication.security import PLAINTEXT
+        from ktui.adapters.common.addresses import Address
+        from ktui.adapters.common.errors import ConnectError
+        from ktui.adapters.client.connections.connection import ConnectionOpener
+        from ktui.adapters.authentication.security import PLAINTEXT
         socket.getaddrinfo = lambda *args, flags=0, **options: (
             (_ for _ in ()).throw(socket.gaierror(-2, "")) if flags else threading.Event().wait())
         async def main():

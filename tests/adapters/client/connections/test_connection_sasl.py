@@ -11,11 +11,11 @@ from pathlib import Path
 import pytest
 from aiokafka.conn import AIOKafkaConnection
 
-from ktui._adapters.authentication import token_source
-from ktui._adapters.authentication.client_properties import parse_security, read_security
-from ktui._adapters.client.connections.connection import Connection, ConnectionOpener
-from ktui._adapters.client.connections.request_frames import RawRequest
-from ktui._adapters.common.errors import AuthenticationError, ConnectError, ConnectionLostError, ConnectStep
+from ktui.adapters.authentication import token_source
+from ktui.adapters.authentication.client_properties import parse_security, read_security
+from ktui.adapters.client.connections.connection import Connection, ConnectionOpener
+from ktui.adapters.client.connections.request_frames import RawRequest
+from ktui.adapters.common.errors import AuthenticationError, ConnectError, ConnectionLostError, ConnectStep
 from tests.adapters.client.connections.sasl_stubs import (
     AUTHENTICATE,
     HANDSHAKE,

@@ -9,16 +9,16 @@ from typing import Any
 
 import pytest
 
-from ktui._adapters.authentication.certificate_validity import CertificateValidity
-from ktui._adapters.authentication.client_properties import parse_security
-from ktui._adapters.authentication.security import PLAINTEXT
-from ktui._adapters.client.connections.connection import ConnectionOpener
-from ktui._adapters.client.connections.frame_reader import FrameReader
-from ktui._adapters.client.connections.request_frames import RawRequest
-from ktui._adapters.client.connections.resolve import Resolver
-from ktui._adapters.client.connections.transport import Transport
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.errors import ConfigError, ConnectError, ConnectionLostError, ConnectStep
+from ktui.adapters.authentication.certificate_validity import CertificateValidity
+from ktui.adapters.authentication.client_properties import parse_security
+from ktui.adapters.authentication.security import PLAINTEXT
+from ktui.adapters.client.connections.connection import ConnectionOpener
+from ktui.adapters.client.connections.frame_reader import FrameReader
+from ktui.adapters.client.connections.request_frames import RawRequest
+from ktui.adapters.client.connections.resolve import Resolver
+from ktui.adapters.client.connections.transport import Transport
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import ConfigError, ConnectError, ConnectionLostError, ConnectStep
 from tests.adapters.client.connections.stub import METADATA, Stub, running, tcp_server
 from tests.adapters.client.connections.tls_stubs import CA_FILE, CERTIFICATES, TRUST, server
 from tests.support.patience import PATIENCE_S

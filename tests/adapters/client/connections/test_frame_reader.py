@@ -6,7 +6,7 @@ import asyncio
 
 import pytest
 
-from ktui._adapters.client.connections.frame_reader import FrameReader, ResponseFrame, recycle_buffer
+from ktui.adapters.client.connections.frame_reader import FrameReader, ResponseFrame, recycle_buffer
 
 BODIES = (b"\0\0\0\x07first", b"\0\0\0\x08" + bytes(range(256)) * 3, b"\0\0\0\x09", b"\0\0\0\x0aend")
 

@@ -10,14 +10,14 @@ from pathlib import Path
 
 import pytest
 
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.client.connections.lane import Lane
-from ktui._adapters.client.connections.link import Link
-from ktui._adapters.client.connections.pool import BrokerPool
-from ktui._adapters.client.requests.cluster_id import verified_pool
-from ktui._adapters.client.requests.metadata.request import encode_metadata
-from ktui._adapters.common.errors import ClusterMismatchError, ConnectError
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.requests.cluster_id import verified_pool
+from ktui.adapters.client.requests.metadata.request import encode_metadata
+from ktui.adapters.common.errors import ClusterMismatchError, ConnectError
 from tests.adapters.client.connections.scripted_link import response
 from tests.adapters.client.connections.stub import (
     CREATE_TOPICS,

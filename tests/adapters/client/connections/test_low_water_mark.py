@@ -8,7 +8,7 @@ import threading
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 
-from ktui._adapters.client.connections.frame_reader import FrameReader, ResponseFrame, wait_for_stream_end
+from ktui.adapters.client.connections.frame_reader import FrameReader, ResponseFrame, wait_for_stream_end
 
 SIZE = 6_000_000
 FRAME = SIZE.to_bytes(4, "big") + bytes(SIZE)

@@ -9,12 +9,12 @@ import pytest
 from kio.index import load_response_schema
 from kio.schema.index import api_key_map, schema_name_map
 
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.connections.lane import Lane
-from ktui._adapters.client.connections.muting import throttle_s
-from ktui._adapters.client.connections.request_frames import RawRequest
-from ktui._adapters.client.lanes import lane_for
-from ktui._adapters.common.errors import RequestError
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.connections.muting import throttle_s
+from ktui.adapters.client.connections.request_frames import RawRequest
+from ktui.adapters.client.lanes import lane_for
+from ktui.adapters.common.errors import RequestError
 from tests.adapters.client.connections.pool_helpers import pool_of, responding_stub, send_raw_request
 from tests.adapters.client.connections.stub import CREATE_TOPICS, METADATA
 

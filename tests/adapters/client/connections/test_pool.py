@@ -10,15 +10,15 @@ from functools import partial
 
 import pytest
 
-from ktui._adapters.authentication.certificate_validity import CertificateValidity
-from ktui._adapters.client.connections import backoff
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.connections.lane import Lane
-from ktui._adapters.client.connections.link import VersionRange
-from ktui._adapters.client.connections.pool import BrokerPool
-from ktui._adapters.client.protocol.error_codes import ThrottledError
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.errors import (
+from ktui.adapters.authentication.certificate_validity import CertificateValidity
+from ktui.adapters.client.connections import backoff
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.connections.link import VersionRange
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.protocol.error_codes import ThrottledError
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import (
     AdvertisedAddressError,
     ConnectError,
     ConnectionLostError,
@@ -26,7 +26,7 @@ from ktui._adapters.common.errors import (
     NoResponseError,
     NotSupportedError,
 )
-from ktui._adapters.live.advice import with_advice
+from ktui.adapters.live.advice import with_advice
 from tests.adapters.client.connections.blocking.guard_helpers import until
 from tests.adapters.client.connections.pool_helpers import (
     pool_of,
@@ -183,7 +183,7 @@ async def test_stalled_response_to_a_cancelled_request_does_not_block_the_next_r
         first.uncancel()
         return await send_raw_request(link)
 
-    monkeypatch.setattr("ktui._adapters.client.connections.lane_connection._BULK_GRACE_S", FOREVER_S)
+    monkeypatch.setattr("ktui.adapters.client.connections.lane_connection._BULK_GRACE_S", FOREVER_S)
     stub = Stub(responses={METADATA: cancel_and_respond}, sends_bytes=1_000)
     async with pool_of(stub) as pool:
         link = pool.link(stub.address, Lane.BULK, timeout_s=1.0)

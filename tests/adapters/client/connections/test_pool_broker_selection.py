@@ -12,10 +12,10 @@ from collections.abc import AsyncIterator, Sequence
 
 import pytest
 
-from ktui._adapters.client.connections.lane import Lane
-from ktui._adapters.client.connections.pool import AnyLink, BrokerPool
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.errors import (
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.connections.pool import AnyLink, BrokerPool
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import (
     AllAddressesFailedError,
     ConnectError,
     ConnectionLostError,

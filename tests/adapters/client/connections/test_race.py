@@ -7,7 +7,7 @@ import time
 
 import pytest
 
-from ktui._adapters.client.connections.race import first_success
+from ktui.adapters.client.connections.race import first_success
 from tests.support.patience import PATIENCE_S
 
 

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._adapters.client.connections.link import VersionRange
-from ktui._adapters.client.connections.request_frames import API_VERSIONS, RawRequest, decode_versions
-from ktui._adapters.common.errors import ProtocolError
+from ktui.adapters.client.connections.link import VersionRange
+from ktui.adapters.client.connections.request_frames import API_VERSIONS, RawRequest, decode_versions
+from ktui.adapters.common.errors import ProtocolError
 from tests.adapters.client.connections.stub import versions_body
 
 

@@ -4,8 +4,8 @@ import time
 
 import pytest
 
-from ktui._adapters.client.connections.lane import Lane
-from ktui._adapters.client.connections.response_times import Timing, record_timing, timed
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.connections.response_times import Timing, record_timing, timed
 from tests.adapters.client.connections.pool_helpers import pool_of, responding_stub, send_raw_request
 
 LATE_S = 0.05

@@ -10,15 +10,15 @@ from pathlib import Path
 
 import pytest
 
-from ktui._adapters.authentication import kerberos
-from ktui._adapters.authentication.client_properties import parse_security
-from ktui._adapters.authentication.credential_reloader import RELOAD_INTERVAL_S
-from ktui._adapters.authentication.security import KerberosLogin, Security, SecurityProtocol
-from ktui._adapters.authentication.token_source import TokenSource
-from ktui._adapters.client.connections.connection import ConnectionOpener
-from ktui._adapters.common.errors import ConnectError, FailureKind
-from ktui._adapters.common.secret import Secret
-from ktui._adapters.sandbox.security.secured_files import unsecured_token
+from ktui.adapters.authentication import kerberos
+from ktui.adapters.authentication.client_properties import parse_security
+from ktui.adapters.authentication.credential_reloader import RELOAD_INTERVAL_S
+from ktui.adapters.authentication.security import KerberosLogin, Security, SecurityProtocol
+from ktui.adapters.authentication.token_source import TokenSource
+from ktui.adapters.client.connections.connection import ConnectionOpener
+from ktui.adapters.common.errors import ConnectError, FailureKind
+from ktui.adapters.common.secret import Secret
+from ktui.adapters.sandbox.security.secured_files import unsecured_token
 from tests.adapters.client.connections.sasl_stubs import (
     AUTHENTICATE,
     another_endpoint,

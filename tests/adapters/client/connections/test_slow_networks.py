@@ -7,14 +7,14 @@ import time
 
 import pytest
 
-from ktui._adapters.client.connections import timeouts
-from ktui._adapters.client.connections.bursts import burst
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.connections.lane import Lane
-from ktui._adapters.client.connections.pool import BrokerPool
-from ktui._adapters.client.connections.timeouts import network_timeout
-from ktui._adapters.client.requests.topic_settings import encode_request
-from ktui._adapters.common.errors import AdapterError, ConnectError, ConnectionLostError
+from ktui.adapters.client.connections import timeouts
+from ktui.adapters.client.connections.bursts import burst
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.connections.timeouts import network_timeout
+from ktui.adapters.client.requests.topic_settings import encode_request
+from ktui.adapters.common.errors import AdapterError, ConnectError, ConnectionLostError
 from tests.adapters.client.connections.authenticating_cluster import login
 from tests.adapters.client.connections.pool_helpers import responding_stub, send_raw_request, wait_for_request
 from tests.adapters.client.connections.sasl_stubs import AUTHENTICATE

@@ -6,9 +6,9 @@ import asyncio
 
 import pytest
 
-from ktui._adapters.authentication import login_limiter
-from ktui._adapters.client.connections.lane import Lane
-from ktui._adapters.common.errors import AuthenticationError, ConnectError, ConnectStep
+from ktui.adapters.authentication import login_limiter
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.common.errors import AuthenticationError, ConnectError, ConnectStep
 from tests.adapters.client.connections.authenticating_cluster import MINUTE, Cluster, login
 from tests.adapters.client.connections.pool_helpers import send_raw_request, wait_for_request
 from tests.adapters.client.connections.sasl_stubs import AUTHENTICATE, verdict

@@ -5,11 +5,11 @@ from typing import NoReturn
 
 import pytest
 
-from ktui._adapters.client.connections.backoff import Backoff
-from ktui._adapters.client.connections.lane import Lane
-from ktui._adapters.client.connections.supply import ConnectionSupply, ConnectPolicy
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.errors import ConnectError, ConnectStep, FailureKind
+from ktui.adapters.client.connections.backoff import Backoff
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.connections.supply import ConnectionSupply, ConnectPolicy
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import ConnectError, ConnectStep, FailureKind
 
 
 async def test_acquiring_a_connection_after_the_deadline_raises_the_error_of_the_last_attempt() -> None:

@@ -6,7 +6,7 @@ import asyncio
 import gc
 import weakref
 
-from ktui._adapters.client.connections.timeouts import sliding_timeout
+from ktui.adapters.client.connections.timeouts import sliding_timeout
 
 
 class Response:

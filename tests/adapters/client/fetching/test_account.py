@@ -7,12 +7,12 @@ from unittest.mock import Mock
 
 import pytest
 
-from ktui._adapters.client.batches.verified import read_batches
-from ktui._adapters.client.fetching.account import account_for_offsets
-from ktui._adapters.client.fetching.record_set import Damage
-from ktui._adapters.client.reader import RecordSet
-from ktui._adapters.common.errors import AdapterError
-from ktui._adapters.common.offset_account import OffsetAccount
+from ktui.adapters.client.batches.verified import read_batches
+from ktui.adapters.client.fetching.account import account_for_offsets
+from ktui.adapters.client.fetching.record_set import Damage
+from ktui.adapters.client.reader import RecordSet
+from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.common.offset_account import OffsetAccount
 from tests.adapters.records.reading.batch_builders import SampleRecord, batch, legacy
 
 

@@ -7,18 +7,17 @@ from contextlib import suppress
 
 import pytest
 
-from ktui._adapters.client.connections.lane import Lane
-from ktui._adapters.client.fetching.failures import TRUNCATED_SEGMENT_HINT, describe_lookup_failure
-from ktui._adapters.client.protocol.error_codes import ErrorCode, error_for_code
-from ktui._adapters.client.reader import PartitionReader
-from ktui._adapters.client.requests.fetch import FetchedTopic
-from ktui._adapters.client.time_lookup.scan import Scan
-from ktui._adapters.common.errors import AdapterError, ConnectionLostError, ProtocolError
-from ktui._adapters.records.reading.start import stream_tail
-from ktui._adapters.records.tail_spec import TailSpec
-from ktui._adapters.records.tail_start import EARLIEST, Offset
-from ktui._compat.wrappers.readers import fetched_records
-from ktui._tui.cli.records.tail_runner import _finish
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.fetching.failures import TRUNCATED_SEGMENT_HINT, describe_lookup_failure
+from ktui.adapters.client.protocol.error_codes import ErrorCode, error_for_code
+from ktui.adapters.client.reader import PartitionReader
+from ktui.adapters.client.requests.fetch import FetchedTopic
+from ktui.adapters.client.time_lookup.scan import Scan
+from ktui.adapters.common.errors import AdapterError, ConnectionLostError, ProtocolError
+from ktui.adapters.records.reading.start import stream_tail
+from ktui.adapters.records.tail_spec import TailSpec
+from ktui.adapters.records.tail_start import EARLIEST, Offset
+from ktui.tui.cli.records.tail_runner import _finish
 from tests.adapters.client.fetching.whole_log_readers import (
     READERS,
     TOPIC,
@@ -30,6 +29,7 @@ from tests.adapters.client.fetching.whole_log_readers import (
 )
 from tests.support.clusters.log_cluster import NOW_MS, FakePartition
 from tests.support.clusters.segment_cluster import SegmentCluster
+from tests.support.leftovers.readers import fetched_records
 from tests.support.virtual_time import run_virtual
 
 BITS = range(61 * 8)

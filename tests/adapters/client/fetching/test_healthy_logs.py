@@ -9,10 +9,10 @@ from dataclasses import replace
 
 import pytest
 
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.reader import BRIEF_THROTTLE_S, MAX_THROTTLE_S, PartitionReader
-from ktui._adapters.common.offset_account import OffsetAccount
-from ktui._adapters.records.tail_start import Offset
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.reader import BRIEF_THROTTLE_S, MAX_THROTTLE_S, PartitionReader
+from ktui.adapters.common.offset_account import OffsetAccount
+from ktui.adapters.records.tail_start import Offset
 from tests.adapters.client.fetching.whole_log_readers import READERS, TOPIC, append, stream, tailed
 from tests.adapters.records.reading.batch_builders import SampleRecord, batch, legacy
 from tests.support.clusters.log_cluster import NOW_MS, FakePartition, LogCluster, StoredBatch

@@ -9,14 +9,14 @@ from tempfile import TemporaryDirectory
 from typing import Final, NamedTuple
 from unittest.mock import patch
 
-from ktui._adapters.backups.backup import BackupOptions, BackupResult, back_up_topic
-from ktui._adapters.client.protocol.error_codes import ErrorCode, error_for_code
-from ktui._adapters.client.reader import PartitionReader
-from ktui._adapters.records.filters.parser import parse_filter
-from ktui._adapters.records.reading.record_stream import RecordStream
-from ktui._adapters.records.reading.start import stream_tail
-from ktui._adapters.records.tail_spec import Delivery, TailSpec
-from ktui._adapters.records.tail_start import EARLIEST
+from ktui.adapters.backups.backup import BackupOptions, BackupResult, back_up_topic
+from ktui.adapters.client.protocol.error_codes import ErrorCode, error_for_code
+from ktui.adapters.client.reader import PartitionReader
+from ktui.adapters.records.filters.parser import parse_filter
+from ktui.adapters.records.reading.record_stream import RecordStream
+from ktui.adapters.records.reading.start import stream_tail
+from ktui.adapters.records.tail_spec import Delivery, TailSpec
+from ktui.adapters.records.tail_start import EARLIEST
 from tests.support.clusters.log_cluster import NOW_MS, FakePartition, LogCluster
 
 TOPIC: Final = "orders"

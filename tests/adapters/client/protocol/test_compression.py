@@ -12,16 +12,16 @@ from typing import Final
 import cramjam
 import pytest
 
-from ktui._adapters.client.batches.compiled_reader import iter_record_chunks
-from ktui._adapters.client.batches.record_batch import parse_batches
-from ktui._adapters.client.protocol import compression as codecs
-from ktui._adapters.client.protocol.compression import (
+from ktui.adapters.client.batches.compiled_reader import iter_record_chunks
+from ktui.adapters.client.batches.record_batch import parse_batches
+from ktui.adapters.client.protocol import compression as codecs
+from ktui.adapters.client.protocol.compression import (
     MAX_DECOMPRESSED_BYTES,
     BatchTooLargeError,
     decompress,
     max_decompressed_size,
 )
-from ktui._adapters.common.errors import AdapterError, ProtocolError
+from ktui.adapters.common.errors import AdapterError, ProtocolError
 from tests.adapters.records.reading.batch_builders import SampleRecord, batch, legacy
 
 COMPRESS: Final[dict[int, Callable[[bytes], bytes]]] = {

@@ -3,12 +3,12 @@ from __future__ import annotations
 import pytest
 from kio.schema.errors import ErrorCode as KioErrorCode
 
-from ktui._adapters.client.protocol.authorized_operations import (
+from ktui.adapters.client.protocol.authorized_operations import (
     OPERATIONS_OMITTED,
     AclOperation,
     decode_authorized_operations,
 )
-from ktui._adapters.client.protocol.error_codes import (
+from ktui.adapters.client.protocol.error_codes import (
     ErrorCode,
     describe_error_code,
     error_code_name,
@@ -16,7 +16,7 @@ from ktui._adapters.client.protocol.error_codes import (
     is_retriable,
     raise_for_code,
 )
-from ktui._adapters.common.errors import AuthorizationError, RequestError
+from ktui.adapters.common.errors import AuthorizationError, RequestError
 
 
 def test_error_codes_match_kio_and_kafka_4_4() -> None:

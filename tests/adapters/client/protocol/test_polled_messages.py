@@ -16,7 +16,7 @@ from kio.index import load_request_schema, load_response_schema
 from kio.schema.index import api_key_map, schema_name_map
 from kio.serial import entity_reader, entity_writer
 
-from ktui._adapters.client.protocol.polled_messages import MESSAGES_BY_API_KEY
+from ktui.adapters.client.protocol.polled_messages import MESSAGES_BY_API_KEY
 
 VERSIONS = [(key, version) for key, message in MESSAGES_BY_API_KEY.items() for version in message.versions]
 RESPONSES = [(key, version) for key, version in VERSIONS if MESSAGES_BY_API_KEY[key].answer]

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._adapters.client.connections.blocking.classify import may_block
-from ktui._adapters.client.connections.codec import ApiKey, get_codec
-from ktui._adapters.client.connections.link import VersionRange
-from ktui._adapters.client.connections.request_frames import RawRequest
-from ktui._adapters.client.requests.config_values import ConfigResourceType
+from ktui.adapters.client.connections.blocking.classify import may_block
+from ktui.adapters.client.connections.codec import ApiKey, get_codec
+from ktui.adapters.client.connections.link import VersionRange
+from ktui.adapters.client.connections.request_frames import RawRequest
+from ktui.adapters.client.requests.config_values import ConfigResourceType
 
 
 @pytest.mark.parametrize("version", [0, 1])

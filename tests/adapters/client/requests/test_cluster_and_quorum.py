@@ -5,17 +5,17 @@ from uuid import UUID
 
 import pytest
 
-from ktui._adapters.client.connections.link import VersionRange
-from ktui._adapters.client.protocol.acl_operation import AclOperation
-from ktui._adapters.client.requests.api_versions import api_versions
-from ktui._adapters.client.requests.describe_cluster import (
+from ktui.adapters.client.connections.link import VersionRange
+from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.client.requests.api_versions import api_versions
+from ktui.adapters.client.requests.describe_cluster import (
     DescribedBroker,
     describe_cluster,
     read_controller_cluster_id,
 )
-from ktui._adapters.client.requests.describe_quorum import NotQuorumLeaderError, describe_quorum
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.errors import AuthorizationError, ProtocolError, RequestError
+from ktui.adapters.client.requests.describe_quorum import NotQuorumLeaderError, describe_quorum
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import AuthorizationError, ProtocolError, RequestError
 from tests.adapters.client.connections.scripted_link import ScriptedLink, scripted
 from tests.adapters.client.requests.metadata.responses import metadata_response
 

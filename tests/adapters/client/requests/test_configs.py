@@ -4,10 +4,10 @@ from typing import Any
 
 import pytest
 
-from ktui._adapters.client.requests.broker_configs import describe_broker_configs
-from ktui._adapters.client.requests.config_values import ConfigSource, ConfigType
-from ktui._adapters.client.requests.topic_configs import describe_topic_configs, describe_topic_configs_all
-from ktui._adapters.common.errors import AuthorizationError, ProtocolError, RequestError
+from ktui.adapters.client.requests.broker_configs import describe_broker_configs
+from ktui.adapters.client.requests.config_values import ConfigSource, ConfigType
+from ktui.adapters.client.requests.topic_configs import describe_topic_configs, describe_topic_configs_all
+from ktui.adapters.common.errors import AuthorizationError, ProtocolError, RequestError
 from tests.adapters.client.connections.scripted_link import scripted
 
 MIN_ISR = {"name": "min.insync.replicas", "value": "2", "config_source": 1, "config_type": 3}

@@ -6,8 +6,8 @@ from typing import Any
 
 import pytest
 
-from ktui._adapters.client.connections.link import VersionRange
-from ktui._adapters.client.requests.fetch_wire import (
+from ktui.adapters.client.connections.link import VersionRange
+from ktui.adapters.client.requests.fetch_wire import (
     HIGHEST,
     LAST_WITH_NAMES,
     LOWEST,
@@ -16,9 +16,9 @@ from ktui._adapters.client.requests.fetch_wire import (
     is_flexible,
     version_for,
 )
-from ktui._adapters.common.errors import NotSupportedError, ProtocolError
-from ktui._compat.retired.client import decode, encode
+from ktui.adapters.common.errors import NotSupportedError, ProtocolError
 from tests.adapters.client.connections.scripted_link import Sent, response
+from tests.support.leftovers.client import decode, encode
 
 VERSIONS = range(LOWEST, HIGHEST + 1)
 ID = uuid.UUID(int=7)

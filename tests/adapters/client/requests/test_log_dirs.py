@@ -7,9 +7,9 @@ import pytest
 from kio.index import load_response_schema
 from kio.serial import entity_reader
 
-from ktui._adapters.client.requests.log_dirs import LogDirs, decode_log_dirs, describe_log_dirs
-from ktui._adapters.common.errors import AuthorizationError, ProtocolError, RequestError
-from ktui._adapters.common.steps import run_steps_sync
+from ktui.adapters.client.requests.log_dirs import LogDirs, decode_log_dirs, describe_log_dirs
+from ktui.adapters.common.errors import AuthorizationError, ProtocolError, RequestError
+from ktui.adapters.common.steps import run_steps_sync
 from tests.adapters.client.connections.scripted_link import response, scripted
 from tests.support.sweeps import sweep
 

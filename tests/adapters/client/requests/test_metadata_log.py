@@ -6,8 +6,8 @@ from typing import Any
 
 import pytest
 
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.requests.metadata_log import (
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.requests.metadata_log import (
     FETCH,
     FETCH_SNAPSHOT,
     NO_NODE_ID,
@@ -19,7 +19,7 @@ from ktui._adapters.client.requests.metadata_log import (
     fetch_log,
     fetch_snapshot,
 )
-from ktui._adapters.common.errors import NotSupportedError, ProtocolError
+from ktui.adapters.common.errors import NotSupportedError, ProtocolError
 from tests.adapters.client.connections.scripted_link import ScriptedLink, scripted
 
 RECORDS = bytes(range(256)) * 40

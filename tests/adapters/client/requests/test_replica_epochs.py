@@ -6,9 +6,9 @@ from collections.abc import Sequence
 from random import Random
 from unittest.mock import Mock, patch
 
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.client.requests import replica_epochs
-from ktui._adapters.client.requests.fetch_wire import FetchedPartition, FetchResponse, PartitionFetch
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.requests import replica_epochs
+from ktui.adapters.client.requests.fetch_wire import FetchedPartition, FetchResponse, PartitionFetch
 
 HIGHEST = 500
 

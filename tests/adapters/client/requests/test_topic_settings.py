@@ -9,13 +9,13 @@ import pytest
 from kio.index import load_response_schema
 from kio.serial import entity_reader
 
-from ktui._adapters.client.protocol.topic_settings import TOPIC_NAMES
-from ktui._adapters.client.requests.topic_settings import fetch_topic_overrides, fetch_topic_settings
-from ktui._adapters.cluster.topics import TopicSettings
-from ktui._adapters.common.errors import AuthorizationError, NotSupportedError, ProtocolError, RequestError
-from ktui._compat.retired.client import decode_response
+from ktui.adapters.client.protocol.topic_settings import TOPIC_NAMES
+from ktui.adapters.client.requests.topic_settings import fetch_topic_overrides, fetch_topic_settings
+from ktui.adapters.cluster.topics import TopicSettings
+from ktui.adapters.common.errors import AuthorizationError, NotSupportedError, ProtocolError, RequestError
 from tests.adapters.client.connections.scripted_link import response, scripted
 from tests.support.calls import calls_of
+from tests.support.leftovers.client import decode_response
 
 VERSIONS = range(1, 5)
 LATEST = 4

@@ -5,17 +5,17 @@ from datetime import timedelta
 
 import pytest
 
-from ktui._adapters.client.protocol.acl_operation import AclOperation
-from ktui._adapters.client.requests.create_topics import NewTopic, create_topics
-from ktui._adapters.client.requests.delete_topics import TopicToDelete, delete_topics
-from ktui._adapters.client.requests.list_offsets import list_offsets
-from ktui._adapters.client.requests.reassignments import Reassignment, list_reassignments
-from ktui._adapters.client.requests.topic_partitions import (
+from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.client.requests.create_topics import NewTopic, create_topics
+from ktui.adapters.client.requests.delete_topics import TopicToDelete, delete_topics
+from ktui.adapters.client.requests.list_offsets import list_offsets
+from ktui.adapters.client.requests.reassignments import Reassignment, list_reassignments
+from ktui.adapters.client.requests.topic_partitions import (
     describe_partitions_by_topic,
     describe_topic_partitions,
 )
-from ktui._adapters.client.types import OffsetSpec
-from ktui._adapters.common.errors import AuthorizationError, NotSupportedError, ProtocolError, RequestError
+from ktui.adapters.client.types import OffsetSpec
+from ktui.adapters.common.errors import AuthorizationError, NotSupportedError, ProtocolError, RequestError
 from tests.adapters.client.connections.scripted_link import scripted
 
 ID = uuid.UUID(int=5)

@@ -7,14 +7,14 @@ from datetime import UTC, datetime, timedelta
 
 import pytest
 
-from ktui._adapters.client.requests.describe_producers import ActiveProducer, describe_producers
-from ktui._adapters.client.requests.transactions import (
+from ktui.adapters.client.requests.describe_producers import ActiveProducer, describe_producers
+from ktui.adapters.client.requests.transactions import (
     Transaction,
     describe_transactions,
     find_transactions,
     transactional_ids,
 )
-from ktui._adapters.common.errors import AuthorizationError, NotSupportedError, RequestError
+from ktui.adapters.common.errors import AuthorizationError, NotSupportedError, RequestError
 from tests.adapters.client.connections.scripted_link import scripted
 
 AT = datetime(2026, 1, 31, 12, tzinfo=UTC)

@@ -8,22 +8,22 @@ from typing import Any
 
 import pytest
 
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.connections.link import VersionRange
-from ktui._adapters.client.leaders import LeaderMap
-from ktui._adapters.client.protocol.error_codes import ThrottledError
-from ktui._adapters.client.requests.offsets.wire import MAX_TIMESTAMP
-from ktui._adapters.client.time_lookup import lookup as lookup_module
-from ktui._adapters.client.time_lookup.lookup import TimeLookup
-from ktui._adapters.client.time_lookup.results import (
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.link import VersionRange
+from ktui.adapters.client.leaders import LeaderMap
+from ktui.adapters.client.protocol.error_codes import ThrottledError
+from ktui.adapters.client.requests.offsets.wire import MAX_TIMESTAMP
+from ktui.adapters.client.time_lookup import lookup as lookup_module
+from ktui.adapters.client.time_lookup.lookup import TimeLookup
+from ktui.adapters.client.time_lookup.results import (
     InconclusiveLookupError,
     NoRecord,
     TimeResult,
     UntimedRecordsError,
 )
-from ktui._adapters.client.time_lookup.scan import MAX_READS
-from ktui._adapters.client.types import OffsetRange
-from ktui._adapters.common.errors import ConnectionLostError
+from ktui.adapters.client.time_lookup.scan import MAX_READS
+from ktui.adapters.client.types import OffsetRange
+from ktui.adapters.common.errors import ConnectionLostError
 from tests.support.clusters.log_cluster import FakePartition, LogCluster
 
 KEY = ("orders", 0)

@@ -6,8 +6,8 @@ from collections.abc import Callable
 
 import pytest
 
-from ktui._adapters.cluster.disks.growth import SAMPLE_INTERVAL_S, WINDOW_S, DiskGrowth
-from ktui._adapters.cluster.model import LogDirUsage
+from ktui.adapters.cluster.disks.growth import SAMPLE_INTERVAL_S, WINDOW_S, DiskGrowth
+from ktui.adapters.cluster.model import LogDirUsage
 
 HOUR = 3_600.0
 GIB = 1024**3

@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-from ktui._adapters.cluster.disks.reassignment_progress import MAX_REPORT_AGE_S, STALLED_AFTER_S
-from ktui._adapters.cluster.events import LogDirsObserved, MovingChanged, TopicsReplaced
-from ktui._adapters.live.problem_detector import ProblemDetector
-from ktui._adapters.live.reducer import TimelineReducer
-from ktui._adapters.problems.model import Problem, ProblemKind
-from ktui._compat.retired.cluster import build_table
+from ktui.adapters.cluster.disks.reassignment_progress import MAX_REPORT_AGE_S, STALLED_AFTER_S
+from ktui.adapters.cluster.events import LogDirsObserved, MovingChanged, TopicsReplaced
+from ktui.adapters.live.problem_detector import ProblemDetector
+from ktui.adapters.live.reducer import TimelineReducer
+from ktui.adapters.problems.model import Problem, ProblemKind
 from tests.adapters.cluster.clusters import partition, stamp, state
+from tests.support.clusters.tables import build_table
 
 MOVED = build_table([partition(0), partition(1, replicas=(1, 2, 4), isr=(1, 2))])
 """Partition 1 gets a replica on broker 4."""

@@ -6,10 +6,10 @@ from dataclasses import replace
 
 import pytest
 
-from ktui._adapters.cluster.model import ClusterSnapshot, DiskSizes
-from ktui._adapters.live.problem_detector import ProblemDetector
-from ktui._adapters.problems.limits import ProblemLimits
-from ktui._adapters.problems.tracker import ProblemsSnapshot
+from ktui.adapters.cluster.model import ClusterSnapshot, DiskSizes
+from ktui.adapters.live.problem_detector import ProblemDetector
+from ktui.adapters.problems.limits import ProblemLimits
+from ktui.adapters.problems.tracker import ProblemsSnapshot
 from tests.support.broker_faults import cluster, counted, with_isr
 from tests.tui.builders import NOW, broker, partition, topic
 

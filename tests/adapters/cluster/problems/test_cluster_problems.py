@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 
-from ktui._adapters.cluster.compatible import KAFKA_COMPATIBLE
-from ktui._adapters.cluster.model import (
+from ktui.adapters.cluster.compatible import KAFKA_COMPATIBLE
+from ktui.adapters.cluster.model import (
     MIN_ISR,
     NO_BROKER,
     VERSIONS,
@@ -16,17 +16,17 @@ from ktui._adapters.cluster.model import (
     LogDirUsage,
     ReadFailure,
 )
-from ktui._adapters.cluster.problems.node_states import (
+from ktui.adapters.cluster.problems.node_states import (
     NodeCondition,
     broker_health,
     brokers_in,
     count_brokers_up,
 )
-from ktui._adapters.cluster.topics import Topic, TopicMap, TopicSettings
-from ktui._adapters.live.problem_detector import ProblemDetector
-from ktui._adapters.problems.model import ProblemImpact, ProblemKind, Severity
-from ktui._compat.retired.cluster import build_table
+from ktui.adapters.cluster.topics import Topic, TopicMap, TopicSettings
+from ktui.adapters.live.problem_detector import ProblemDetector
+from ktui.adapters.problems.model import ProblemImpact, ProblemKind, Severity
 from tests.adapters.cluster.clusters import broker, partition, topic
+from tests.support.clusters.tables import build_table
 
 
 def snapshot(*topics: Topic, missing: Sequence[int] = ()) -> ClusterSnapshot:

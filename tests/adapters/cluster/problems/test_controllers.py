@@ -7,7 +7,7 @@ from dataclasses import replace
 
 import pytest
 
-from ktui._adapters.cluster.model import (
+from ktui.adapters.cluster.model import (
     NO_BROKER,
     NO_ZOOKEEPER,
     BrokerState,
@@ -19,15 +19,15 @@ from ktui._adapters.cluster.model import (
     QuorumReplica,
     ReadFailure,
 )
-from ktui._adapters.live.problem_detector import ProblemDetector
-from ktui._adapters.problems.model import (
+from ktui.adapters.live.problem_detector import ProblemDetector
+from ktui.adapters.problems.model import (
     ProblemImpact,
     ProblemKind,
     ProblemSubject,
     Severity,
     SuggestedAction,
 )
-from ktui._adapters.problems.tracker import ProblemsSnapshot
+from ktui.adapters.problems.tracker import ProblemsSnapshot
 from tests.adapters.cluster.clusters import broker
 
 

@@ -6,8 +6,8 @@ from dataclasses import replace
 
 import pytest
 
-from ktui._adapters.cluster.model import NO_BROKER, BrokerState, ClusterSnapshot, ReadFailure
-from ktui._adapters.live.problem_detector import ProblemDetector
+from ktui.adapters.cluster.model import NO_BROKER, BrokerState, ClusterSnapshot, ReadFailure
+from ktui.adapters.live.problem_detector import ProblemDetector
 from tests.support.broker_faults import NEW_DISK, OLD_DISK, cluster, counted, replica, with_isr
 from tests.tui.builders import NOW, quorum, zookeeper
 

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._adapters.cluster.model import Broker, BrokerState, ClusterSnapshot, ControllerProbe, Mode
-from ktui._adapters.cluster.problems.controllers import check_controllers
-from ktui._adapters.cluster.problems.node_states import NodeCondition, probed_voter_health
+from ktui.adapters.cluster.model import Broker, BrokerState, ClusterSnapshot, ControllerProbe, Mode
+from ktui.adapters.cluster.problems.controllers import check_controllers
+from ktui.adapters.cluster.problems.node_states import NodeCondition, probed_voter_health
 
 
 @pytest.mark.parametrize(("running", "blamed"), [({1}, (2, 3)), (set(), (1, 2, 3))])

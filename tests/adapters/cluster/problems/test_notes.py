@@ -7,12 +7,12 @@ from itertools import permutations
 
 import pytest
 
-from ktui._adapters.cluster.model import HIDDEN_TOPICS, BrokerState, ClusterSnapshot, ReadFailure
-from ktui._adapters.cluster.problems.notes import check_single_replica_topics
-from ktui._adapters.cluster.topics import TopicSettings
-from ktui._adapters.live.problem_detector import ProblemDetector
-from ktui._adapters.problems.model import Problem, ProblemKind, Severity, SuggestedAction
-from ktui._tui.problems.descriptions import problem_title, shell_step
+from ktui.adapters.cluster.model import HIDDEN_TOPICS, BrokerState, ClusterSnapshot, ReadFailure
+from ktui.adapters.cluster.problems.notes import check_single_replica_topics
+from ktui.adapters.cluster.topics import TopicSettings
+from ktui.adapters.live.problem_detector import ProblemDetector
+from ktui.adapters.problems.model import Problem, ProblemKind, Severity, SuggestedAction
+from ktui.tui.problems.descriptions import problem_title, shell_step
 from tests.support.calls import calls_of
 from tests.tui.builders import NOW, broker, kraft, partition, small, topic, without_broker_2, zookeeper
 

@@ -6,15 +6,15 @@ from dataclasses import replace
 
 import pytest
 
-from ktui._adapters.cluster.elections import UncleanElection
-from ktui._adapters.cluster.model import BrokerState, ControllerProbe, Quorum, QuorumReplica
-from ktui._adapters.cluster.problems.node_states import NodeCondition, voter_health
-from ktui._adapters.live.problem_detector import ProblemDetector
-from ktui._adapters.problems.model import SuggestedAction
-from ktui._adapters.safe_to_stop.judge import assess_stop
-from ktui._adapters.safe_to_stop.model import ReasonKind
-from ktui._tui.problems.descriptions import shell_step
-from ktui._tui.text.stop_reasons import describe_stop_reason
+from ktui.adapters.cluster.elections import UncleanElection
+from ktui.adapters.cluster.model import BrokerState, ControllerProbe, Quorum, QuorumReplica
+from ktui.adapters.cluster.problems.node_states import NodeCondition, voter_health
+from ktui.adapters.live.problem_detector import ProblemDetector
+from ktui.adapters.problems.model import SuggestedAction
+from ktui.adapters.safe_to_stop.judge import assess_stop
+from ktui.adapters.safe_to_stop.model import ReasonKind
+from ktui.tui.problems.descriptions import shell_step
+from ktui.tui.text.stop_reasons import describe_stop_reason
 from tests.support.broker_faults import (
     NEW_DISK,
     OLD_DISK,

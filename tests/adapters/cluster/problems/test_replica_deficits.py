@@ -8,13 +8,13 @@ from dataclasses import replace
 
 import pytest
 
-from ktui._adapters.cluster.model import ClusterSnapshot
-from ktui._adapters.cluster.problems import replica_deficits
-from ktui._adapters.cluster.problems.brokers import check_down_brokers
-from ktui._adapters.cluster.topics import Topic, TopicChunk
-from ktui._adapters.live import problem_detector
-from ktui._adapters.live.problem_detector import ProblemDetector
-from ktui._adapters.problems.model import Problem
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.cluster.problems import replica_deficits
+from ktui.adapters.cluster.problems.brokers import check_down_brokers
+from ktui.adapters.cluster.topics import Topic, TopicChunk
+from ktui.adapters.live import problem_detector
+from ktui.adapters.live.problem_detector import ProblemDetector
+from ktui.adapters.problems.model import Problem
 from tests.tui.builders import NOW, large, quorum, without_broker_2
 
 

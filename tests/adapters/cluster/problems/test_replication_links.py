@@ -7,12 +7,12 @@ from collections.abc import Callable
 
 import pytest
 
-from ktui._adapters.cluster.model import ClusterSnapshot, DiskSizes
-from ktui._adapters.cluster.problems.catch_up_progress import VALID_S
-from ktui._adapters.cluster.problems.witnesses import witnesses_of
-from ktui._adapters.live.problem_detector import ProblemDetector
-from ktui._adapters.problems.model import SuggestedAction
-from ktui._tui.problems.descriptions import problem_title
+from ktui.adapters.cluster.model import ClusterSnapshot, DiskSizes
+from ktui.adapters.cluster.problems.catch_up_progress import VALID_S
+from ktui.adapters.cluster.problems.witnesses import witnesses_of
+from ktui.adapters.live.problem_detector import ProblemDetector
+from ktui.adapters.problems.model import SuggestedAction
+from ktui.tui.problems.descriptions import problem_title
 from tests.support.broker_faults import cluster, counted, network, with_isr
 from tests.tui.builders import NOW, partition, topic
 

@@ -6,8 +6,8 @@ from dataclasses import replace
 
 import pytest
 
-from ktui._adapters.cluster.broker_registry import BrokerRegistry, merge_polled_brokers
-from ktui._adapters.cluster.model import (
+from ktui.adapters.cluster.broker_registry import BrokerRegistry, merge_polled_brokers
+from ktui.adapters.cluster.model import (
     CUT_OFF_FAULT,
     HUNG,
     MISSING_LISTENER,
@@ -17,17 +17,17 @@ from ktui._adapters.cluster.model import (
     QuorumReplica,
     ReadFailure,
 )
-from ktui._adapters.cluster.problems.node_states import count_brokers_up, without_down_controller
-from ktui._adapters.live.problem_detector import ProblemDetector
-from ktui._adapters.problems.model import Problem, ProblemKind, ProblemSubject, Severity, SuggestedAction
-from ktui._adapters.problems.recovery import recovery_steps
-from ktui._tui.cli.cluster.status_check import health_exit_code
-from ktui._tui.cli.cluster.status_json import status_document
-from ktui._tui.cli.cluster.status_text import status_lines
-from ktui._tui.problems.descriptions import shell_step
-from ktui._tui.problems.recovery import describe_recovery
-from ktui._tui.text.header import HeaderContext, header_segments
-from ktui._tui.views.brokers.rows import title
+from ktui.adapters.cluster.problems.node_states import count_brokers_up, without_down_controller
+from ktui.adapters.live.problem_detector import ProblemDetector
+from ktui.adapters.problems.model import Problem, ProblemKind, ProblemSubject, Severity, SuggestedAction
+from ktui.adapters.problems.recovery import recovery_steps
+from ktui.tui.cli.cluster.status_check import health_exit_code
+from ktui.tui.cli.cluster.status_json import status_document
+from ktui.tui.cli.cluster.status_text import status_lines
+from ktui.tui.problems.descriptions import shell_step
+from ktui.tui.problems.recovery import describe_recovery
+from ktui.tui.text.header import HeaderContext, header_segments
+from ktui.tui.views.brokers.rows import title
 from tests.support.broker_faults import cluster, counted, network, replica, with_isr
 from tests.tui.builders import NOW, broker, partition, topic
 

@@ -8,11 +8,11 @@ from unittest.mock import Mock
 
 import pytest
 
-from ktui._adapters.cluster.model import BrokerState
-from ktui._adapters.cluster.problems import stalls
-from ktui._adapters.cluster.topics import Topic, TopicSettings
-from ktui._compat.retired.cluster import build_table
+from ktui.adapters.cluster.model import BrokerState
+from ktui.adapters.cluster.problems import stalls
+from ktui.adapters.cluster.topics import Topic, TopicSettings
 from tests.adapters.timeline.scripted_cluster import START, up
+from tests.support.clusters.tables import build_table
 from tests.tui.builders import NOW, broker, kraft, partition, topic
 
 

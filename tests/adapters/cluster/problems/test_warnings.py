@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from ktui._adapters.cluster.model import CERTIFICATE, THROTTLE, ClusterSnapshot, ReadFailure
-from ktui._adapters.live.problem_detector import ProblemDetector
-from ktui._adapters.problems.model import Problem, Severity
-from ktui._tui.problems.descriptions import describe_effect, problem_title, shell_step
+from ktui.adapters.cluster.model import CERTIFICATE, THROTTLE, ClusterSnapshot, ReadFailure
+from ktui.adapters.live.problem_detector import ProblemDetector
+from ktui.adapters.problems.model import Problem, Severity
+from ktui.tui.problems.descriptions import describe_effect, problem_title, shell_step
 from tests.tui.builders import NOW, kraft, topic
 
 DAY = 86_400.0

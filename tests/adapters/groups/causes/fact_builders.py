@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Any, Final
 
-from ktui._adapters.groups.causes.facts import GroupFacts, OffsetMove, PartitionFacts, Roster, UnreadRecord
-from ktui._adapters.groups.model import Member
+from ktui.adapters.groups.causes.facts import GroupFacts, OffsetMove, PartitionFacts, Roster, UnreadRecord
+from ktui.adapters.groups.model import Member
 
 NOW: Final = 1_000_000.0
 TOPIC: Final = "orders"

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._adapters.groups.causes.facts import Roster
-from ktui._adapters.groups.causes.rules import diagnose_lag
-from ktui._tui.views.causes.explanations import explain_finding, no_cause_message
+from ktui.adapters.groups.causes.facts import Roster
+from ktui.adapters.groups.causes.rules import diagnose_lag
+from ktui.tui.views.causes.explanations import explain_finding, no_cause_message
 from tests.adapters.groups.causes.fact_builders import NOW, TOPIC, commits, group, part, unread
 
 

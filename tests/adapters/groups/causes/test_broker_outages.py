@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from ktui._adapters.cluster.model import BrokerState, ClusterSnapshot, ReadFailure
-from ktui._adapters.groups.causes.facts import BrokerIssue
-from ktui._adapters.groups.causes.inspection import OFFSETS, coordinator_issue, leaderless_issues
+from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, ReadFailure
+from ktui.adapters.groups.causes.facts import BrokerIssue
+from ktui.adapters.groups.causes.inspection import OFFSETS, coordinator_issue, leaderless_issues
 from tests.tui.builders import NOW, broker, kraft, partition, topic
 
 GONE = "it hosts the partition and is unavailable"

@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-from ktui._adapters.groups.causes.churn import WINDOW_S, flapping_members
-from ktui._adapters.groups.causes.facts import OffsetMove, PartitionFacts
-from ktui._adapters.groups.causes.history import HISTORY_WINDOW_S, GroupPartitionHistory, MemberHistory
-from ktui._adapters.groups.causes.throughput import written_per_s
-from ktui._adapters.groups.model import GroupDescription, Member
+from ktui.adapters.groups.causes.churn import WINDOW_S, flapping_members
+from ktui.adapters.groups.causes.facts import OffsetMove, PartitionFacts
+from ktui.adapters.groups.causes.history import HISTORY_WINDOW_S, GroupPartitionHistory, MemberHistory
+from ktui.adapters.groups.causes.throughput import written_per_s
+from ktui.adapters.groups.model import GroupDescription, Member
 
 
 def test_first_commit_of_a_group_counts_as_progress() -> None:

@@ -8,17 +8,17 @@ from typing import Any
 
 import pytest
 
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.common.errors import RequestError
-from ktui._adapters.groups.causes import inspection
-from ktui._adapters.groups.causes.facts import GroupFacts
-from ktui._adapters.groups.causes.inconclusive import is_inconclusive
-from ktui._adapters.groups.causes.inspection import GroupInspection
-from ktui._adapters.groups.causes.rules import diagnose_lag
-from ktui._adapters.groups.history.commits import Commits
-from ktui._adapters.groups.history.model import GroupLog
-from ktui._adapters.groups.model import Committed
-from ktui._adapters.groups.reading import GroupReport
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.common.errors import RequestError
+from ktui.adapters.groups.causes import inspection
+from ktui.adapters.groups.causes.facts import GroupFacts
+from ktui.adapters.groups.causes.inconclusive import is_inconclusive
+from ktui.adapters.groups.causes.inspection import GroupInspection
+from ktui.adapters.groups.causes.rules import diagnose_lag
+from ktui.adapters.groups.history.commits import Commits
+from ktui.adapters.groups.history.model import GroupLog
+from ktui.adapters.groups.model import Committed
+from ktui.adapters.groups.reading import GroupReport
 from tests.adapters.client.connections.stub import METADATA, running
 from tests.adapters.groups import coordinators
 from tests.adapters.groups.coordinators import (

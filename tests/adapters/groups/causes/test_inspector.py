@@ -10,15 +10,15 @@ from typing import Any
 
 import pytest
 
-from ktui._adapters.cluster.model import ClusterSnapshot
-from ktui._adapters.cluster.topics import TopicMap
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.errors import NoResponseError, RequestError
-from ktui._adapters.groups.causes import inspector as module
-from ktui._adapters.groups.causes.facts import OpenTransaction, PartitionFacts, UnreadRecord
-from ktui._adapters.groups.causes.inspector import PartitionInspector, RetentionLimits
-from ktui._adapters.groups.causes.unread_records import NextRecordResult
-from ktui._adapters.transactions.verdict import TransactionStatus, TransactionVerdict
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.cluster.topics import TopicMap
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import NoResponseError, RequestError
+from ktui.adapters.groups.causes import inspector as module
+from ktui.adapters.groups.causes.facts import OpenTransaction, PartitionFacts, UnreadRecord
+from ktui.adapters.groups.causes.inspector import PartitionInspector, RetentionLimits
+from ktui.adapters.groups.causes.unread_records import NextRecordResult
+from ktui.adapters.transactions.verdict import TransactionStatus, TransactionVerdict
 from tests.adapters.groups.coordinators import TOPIC, snapshot_of
 from tests.support.clusters.log_cluster import LogCluster
 

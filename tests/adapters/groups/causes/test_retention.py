@@ -8,12 +8,12 @@ from itertools import accumulate
 
 import pytest
 
-from ktui._adapters.groups.causes.facts import GroupFacts, OffsetMove, Roster
-from ktui._adapters.groups.causes.history import GroupPartitionHistory
-from ktui._adapters.groups.causes.inspector import RetentionLimits, parse_retention_limits
-from ktui._adapters.groups.causes.jumps import Jump
-from ktui._adapters.groups.causes.rules import diagnose_lag
-from ktui._tui.cli.groups.why import diagnosis_document, diagnosis_lines
+from ktui.adapters.groups.causes.facts import GroupFacts, OffsetMove, Roster
+from ktui.adapters.groups.causes.history import GroupPartitionHistory
+from ktui.adapters.groups.causes.inspector import RetentionLimits, parse_retention_limits
+from ktui.adapters.groups.causes.jumps import Jump
+from ktui.adapters.groups.causes.rules import diagnose_lag
+from ktui.tui.cli.groups.why import diagnosis_document, diagnosis_lines
 from tests.adapters.groups.causes.fact_builders import NOW, group, part, unread
 
 SEGMENT = {"segment.bytes": "100"}

@@ -7,7 +7,7 @@ from dataclasses import replace
 
 import pytest
 
-from ktui._adapters.groups.causes.facts import (
+from ktui.adapters.groups.causes.facts import (
     BrokerIssue,
     GroupFacts,
     HotKey,
@@ -16,7 +16,7 @@ from ktui._adapters.groups.causes.facts import (
     PartitionFacts,
     Roster,
 )
-from ktui._adapters.groups.causes.finding import (
+from ktui.adapters.groups.causes.finding import (
     Finding,
     LagCause,
     LostRecordsEvidence,
@@ -25,8 +25,8 @@ from ktui._adapters.groups.causes.finding import (
     StuckRecordEvidence,
     ThroughputEvidence,
 )
-from ktui._adapters.groups.causes.inconclusive import is_inconclusive
-from ktui._adapters.groups.causes.rules import diagnose_lag
+from ktui.adapters.groups.causes.inconclusive import is_inconclusive
+from ktui.adapters.groups.causes.rules import diagnose_lag
 from tests.adapters.groups.causes.fact_builders import (
     NOW,
     TOPIC,

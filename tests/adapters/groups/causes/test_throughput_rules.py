@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._adapters.groups.causes.finding import LagCause
-from ktui._adapters.groups.causes.rules import diagnose_lag
+from ktui.adapters.groups.causes.finding import LagCause
+from ktui.adapters.groups.causes.rules import diagnose_lag
 from tests.adapters.groups.causes.fact_builders import (
     NOW,
     commits,

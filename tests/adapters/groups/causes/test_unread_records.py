@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from ktui._adapters.groups.causes.unread_records import read_next
+from ktui.adapters.groups.causes.unread_records import read_next
 from tests.adapters.client.reader_helpers import reader_of
 from tests.support.clusters.log_cluster import LogCluster
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from ktui._adapters.groups.model import PartitionOffset
+from ktui.adapters.groups.model import PartitionOffset
 
 
 class Following:

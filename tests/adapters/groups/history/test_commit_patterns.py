@@ -7,20 +7,20 @@ from dataclasses import replace
 
 import pytest
 
-from ktui._adapters.cluster.model import ClusterSnapshot
-from ktui._adapters.common.errors import AuthorizationError, NoResponseError
-from ktui._adapters.groups.history import commit_patterns as habits_module
-from ktui._adapters.groups.history import log_reader
-from ktui._adapters.groups.history.commit_patterns import (
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.common.errors import AuthorizationError, NoResponseError
+from ktui.adapters.groups.history import commit_patterns as habits_module
+from ktui.adapters.groups.history import log_reader
+from ktui.adapters.groups.history.commit_patterns import (
     CommitPattern,
     CommitPatternQueue,
     CommitPatternReader,
     GroupCommitPatterns,
     commit_patterns_by_partition,
 )
-from ktui._adapters.groups.history.commits import Commits
-from ktui._adapters.groups.history.model import GroupLog
-from ktui._adapters.groups.model import (
+from ktui.adapters.groups.history.commits import Commits
+from ktui.adapters.groups.history.model import GroupLog
+from ktui.adapters.groups.model import (
     GroupDescription,
     GroupDetail,
     GroupPartition,
@@ -29,7 +29,7 @@ from ktui._adapters.groups.model import (
     Member,
     Stall,
 )
-from ktui._adapters.groups.problems import assess_group
+from ktui.adapters.groups.problems import assess_group
 from tests.adapters.groups.coordinators import pool_of
 
 KEY = ("orders", 0)

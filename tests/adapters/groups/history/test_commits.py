@@ -6,8 +6,8 @@ import struct
 
 import pytest
 
-from ktui._adapters.common.errors import ProtocolError
-from ktui._adapters.groups.history.commits import Commit, CommitColumns, read_commit
+from ktui.adapters.common.errors import ProtocolError
+from ktui.adapters.groups.history.commits import Commit, CommitColumns, read_commit
 
 KEY = b"\0\1\0\1g\0\1t\0\0\0\7"
 

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from ktui._adapters.groups.history.events import GroupEventKind, group_events, members_at
-from ktui._adapters.groups.history.lag import GroupHistory, LagPeriod, LagPoint
-from ktui._adapters.groups.history.model import Generation, GroupLog
-from ktui._adapters.groups.model import GroupType, Member
+from ktui.adapters.groups.history.events import GroupEventKind, group_events, members_at
+from ktui.adapters.groups.history.lag import GroupHistory, LagPeriod, LagPoint
+from ktui.adapters.groups.history.model import Generation, GroupLog
+from ktui.adapters.groups.model import GroupType, Member
 
 ONE, TWO = (Member(f"m-{name}", None, name, "10.0.0.7", None) for name in ("one", "two"))
 GENERATIONS = (

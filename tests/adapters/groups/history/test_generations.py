@@ -7,11 +7,11 @@ from itertools import count
 
 import pytest
 
-from ktui._adapters.common import steps
-from ktui._adapters.common.steps import run_steps_sync
-from ktui._adapters.groups.history.generations import GroupMetadataRecord, build_generations
-from ktui._adapters.groups.history.model import Generation
-from ktui._adapters.groups.model import GroupType
+from ktui.adapters.common import steps
+from ktui.adapters.common.steps import run_steps_sync
+from ktui.adapters.groups.history.generations import GroupMetadataRecord, build_generations
+from ktui.adapters.groups.history.model import Generation
+from ktui.adapters.groups.model import GroupType
 
 CLASSIC, EPOCH = (struct.pack(">hh1s", kind, 1, b"g") for kind in (2, 3))
 IN_EPOCH_7 = struct.pack(">hib", 0, 7, 0)

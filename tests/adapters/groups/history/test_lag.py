@@ -8,18 +8,18 @@ from collections.abc import Collection, Iterable, Mapping
 
 import pytest
 
-from ktui._adapters.client.types import TopicPartition
-from ktui._adapters.cluster.topics import Topic, TopicMap
-from ktui._adapters.groups.history import lag as module
-from ktui._adapters.groups.history.commits import Commits
-from ktui._adapters.groups.history.lag import (
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.cluster.topics import Topic, TopicMap
+from ktui.adapters.groups.history import lag as module
+from ktui.adapters.groups.history.commits import Commits
+from ktui.adapters.groups.history.lag import (
     MAX_LOOKUPS,
     MAX_SEARCH_LOOKUPS,
     GroupHistory,
     behind_since,
     compute_history,
 )
-from ktui._adapters.groups.history.model import GroupLog
+from ktui.adapters.groups.history.model import GroupLog
 from tests.adapters.groups.coordinators import TOPIC, snapshot_of
 from tests.adapters.groups.history.lag_follower import Following
 

@@ -6,12 +6,12 @@ import struct
 
 import pytest
 
-from ktui._adapters.client.batches.record_batch import parse_batches
-from ktui._adapters.client.types import TopicPartition
-from ktui._adapters.common.steps import run_steps_sync
-from ktui._adapters.groups.history.commits import Commit, Commits
-from ktui._adapters.groups.history.log_scan import LogScan
-from ktui._adapters.groups.history.offsets_topic import partition_of
+from ktui.adapters.client.batches.record_batch import parse_batches
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.common.steps import run_steps_sync
+from ktui.adapters.groups.history.commits import Commit, Commits
+from ktui.adapters.groups.history.log_scan import LogScan
+from ktui.adapters.groups.history.offsets_topic import partition_of
 from tests.adapters.records.reading.batch_builders import SampleRecord, batch
 
 TRANSACTIONAL, CONTROL = 0x10, 0x30

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from ktui._adapters.cluster.topics import TopicMap
-from ktui._adapters.groups.history.past_ends import PastEnds
+from ktui.adapters.cluster.topics import TopicMap
+from ktui.adapters.groups.history.past_ends import PastEnds
 from tests.adapters.rates.past.logs import FakeLogs
 from tests.tui.builders import topic
 

@@ -9,13 +9,13 @@ from typing import Any
 
 import pytest
 
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.client.types import OffsetSpec
-from ktui._adapters.groups.history import lag as module
-from ktui._adapters.groups.history.commits import Commits
-from ktui._adapters.groups.history.model import Generation, GroupLog
-from ktui._tui.cli.groups.history import history_lines
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.types import OffsetSpec
+from ktui.adapters.groups.history import lag as module
+from ktui.adapters.groups.history.commits import Commits
+from ktui.adapters.groups.history.model import Generation, GroupLog
+from ktui.tui.cli.groups.history import history_lines
 from tests.adapters.client.fake_cluster import FakeCluster
 from tests.adapters.groups.coordinators import TOPIC, snapshot_of
 from tests.adapters.groups.history.lag_follower import Following
@@ -120,6 +120,6 @@ async def test_history_does_not_vouch_for_partitions_without_a_commit(
 
 @pytest.mark.parametrize("width", [80, None])
 async def test_chart_is_ascii_on_a_terminal_without_utf8(width, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("ktui._tui.cli.groups.history.output_width", lambda: width)
+    monkeypatch.setattr("ktui.tui.cli.groups.history.output_width", lambda: width)
     monkeypatch.setenv("LC_ALL", "C")
     assert (await verdict(monkeypatch, [*READ, 1])).isascii() == (width is not None)

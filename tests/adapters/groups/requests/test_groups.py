@@ -8,16 +8,16 @@ from kio.index import load_response_schema
 from kio.serial import entity_reader
 from kio.serial.errors import SerialError
 
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.connections.link import Link
-from ktui._adapters.client.protocol.acl_operation import AclOperation
-from ktui._adapters.client.requests.find_coordinator import find_coordinator
-from ktui._adapters.common.errors import AuthorizationError, ProtocolError, RequestError
-from ktui._adapters.common.steps import run_steps_sync
-from ktui._adapters.groups.model import Committed, GroupDescription, GroupType, Member
-from ktui._adapters.groups.requests.describe_groups import describe_groups, group_operations, read_assignment
-from ktui._adapters.groups.requests.group_offsets import decode_offsets, fetch_offsets, fetch_share_offsets
-from ktui._adapters.groups.requests.list_groups import decode_groups, list_groups
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.client.requests.find_coordinator import find_coordinator
+from ktui.adapters.common.errors import AuthorizationError, ProtocolError, RequestError
+from ktui.adapters.common.steps import run_steps_sync
+from ktui.adapters.groups.model import Committed, GroupDescription, GroupType, Member
+from ktui.adapters.groups.requests.describe_groups import describe_groups, group_operations, read_assignment
+from ktui.adapters.groups.requests.group_offsets import decode_offsets, fetch_offsets, fetch_share_offsets
+from ktui.adapters.groups.requests.list_groups import decode_groups, list_groups
 from tests.adapters.client.connections.scripted_link import response, scripted
 from tests.adapters.groups.requests.assignments import assignment
 

@@ -7,7 +7,7 @@ from contextlib import suppress
 
 import pytest
 
-from ktui._adapters.cluster.events import (
+from ktui.adapters.cluster.events import (
     BrokersChanged,
     ClusterEvent,
     SourceName,
@@ -15,12 +15,12 @@ from ktui._adapters.cluster.events import (
     TopicsReplaced,
     TopicState,
 )
-from ktui._adapters.common.steps import run_steps_sync
-from ktui._adapters.metadata_log.decoding.batch_decoder import decode_metadata_batch
-from ktui._adapters.metadata_log.decoding.batches import CorruptLogBatchError, LogBatch
-from ktui._adapters.metadata_log.decoding.reader import iter_log_batches
-from ktui._adapters.metadata_log.decoding.records import UnreadableRecord
-from ktui._adapters.metadata_log.image import MetadataImage
+from ktui.adapters.common.steps import run_steps_sync
+from ktui.adapters.metadata_log.decoding.batch_decoder import decode_metadata_batch
+from ktui.adapters.metadata_log.decoding.batches import CorruptLogBatchError, LogBatch
+from ktui.adapters.metadata_log.decoding.reader import iter_log_batches
+from ktui.adapters.metadata_log.decoding.records import UnreadableRecord
+from ktui.adapters.metadata_log.image import MetadataImage
 from tests.adapters.metadata_log.reference_log import (
     SCHEMAS,
     Record,

@@ -9,8 +9,7 @@ import cramjam
 import pytest
 from crc32c import crc32c
 
-from ktui._adapters.metadata_log.decoding.batches import CorruptLogBatchError
-from ktui._compat.wrappers.metadata_batches import batch_size, iter_batches, iter_log_batches, read_batch_at
+from ktui.adapters.metadata_log.decoding.batches import CorruptLogBatchError
 from tests.adapters.metadata_log.reference_log import (
     Record,
     batch_bytes,
@@ -19,6 +18,7 @@ from tests.adapters.metadata_log.reference_log import (
     record_bytes,
     value_of,
 )
+from tests.support.leftovers.metadata_batches import batch_size, iter_batches, iter_log_batches, read_batch_at
 
 VALUES = [value_of(Record(12, {"name": "metadata.version", "level": level})) for level in (30, 31)]
 

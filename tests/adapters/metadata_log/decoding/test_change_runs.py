@@ -4,12 +4,12 @@ from typing import Any
 
 import pytest
 
-from ktui._adapters.cluster.replica_sets import intern_replicas
-from ktui._adapters.common.steps import run_steps_sync
-from ktui._adapters.metadata_log.decoding.batch_decoder import decode_metadata_batch
-from ktui._adapters.metadata_log.decoding.partition_records import MAX_TOPIC_PARTITIONS
-from ktui._adapters.metadata_log.decoding.reader import iter_log_batches
-from ktui._adapters.metadata_log.decoding.records import (
+from ktui.adapters.cluster.replica_sets import intern_replicas
+from ktui.adapters.common.steps import run_steps_sync
+from ktui.adapters.metadata_log.decoding.batch_decoder import decode_metadata_batch
+from ktui.adapters.metadata_log.decoding.partition_records import MAX_TOPIC_PARTITIONS
+from ktui.adapters.metadata_log.decoding.reader import iter_log_batches
+from ktui.adapters.metadata_log.decoding.records import (
     ISR_UNCHANGED,
     LEADER_UNCHANGED,
     MetadataChange,

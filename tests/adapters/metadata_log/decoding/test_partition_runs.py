@@ -8,11 +8,11 @@ from typing import Any
 
 import pytest
 
-from ktui._adapters.cluster.partitions import partitions
-from ktui._adapters.common.steps import run_steps_sync
-from ktui._adapters.metadata_log.decoding.batch_decoder import decode_metadata_batch
-from ktui._adapters.metadata_log.decoding.reader import iter_log_batches
-from ktui._adapters.metadata_log.decoding.records import (
+from ktui.adapters.cluster.partitions import partitions
+from ktui.adapters.common.steps import run_steps_sync
+from ktui.adapters.metadata_log.decoding.batch_decoder import decode_metadata_batch
+from ktui.adapters.metadata_log.decoding.reader import iter_log_batches
+from ktui.adapters.metadata_log.decoding.records import (
     MetadataChange,
     PartitionRun,
     PartitionSet,

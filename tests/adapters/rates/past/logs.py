@@ -8,10 +8,10 @@ from collections import Counter, defaultdict
 from collections.abc import Mapping
 from typing import Any, NamedTuple
 
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.client.requests.offsets.wire import MAX_TIMESTAMP
-from ktui._adapters.client.types import TopicPartition
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.requests.offsets.wire import MAX_TIMESTAMP
+from ktui.adapters.client.types import TopicPartition
 from tests.adapters.client.fake_cluster import FakeCluster
 
 

@@ -12,11 +12,11 @@ from uuid import UUID
 
 import pytest
 
-from ktui._adapters.client.client import KafkaClient
-from ktui._adapters.client.requests.offsets.wire import MAX_TIMESTAMP
-from ktui._adapters.rates.past.history import Report, TrafficHistory, TrafficQuery
-from ktui._adapters.rates.past.model import Doubt, PastTraffic, TrafficSeries, step_boundaries
-from ktui._adapters.rates.past.pacing import MAX_BATCH, MIN_BATCH
+from ktui.adapters.client.client import KafkaClient
+from ktui.adapters.client.requests.offsets.wire import MAX_TIMESTAMP
+from ktui.adapters.rates.past.history import Report, TrafficHistory, TrafficQuery
+from ktui.adapters.rates.past.model import Doubt, PastTraffic, TrafficSeries, step_boundaries
+from ktui.adapters.rates.past.pacing import MAX_BATCH, MIN_BATCH
 from tests.adapters.rates.past.logs import FakeLogs
 from tests.support.virtual_time import run_virtual
 

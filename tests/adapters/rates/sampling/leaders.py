@@ -10,22 +10,22 @@ from dataclasses import dataclass, field
 
 from kio.serial import entity_reader
 
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.client.connections.pool import BrokerPool
-from ktui._adapters.client.requests.offsets.wire import API_KEY
-from ktui._adapters.cluster.model import Broker, BrokerState, ClusterSnapshot
-from ktui._adapters.cluster.partitions import partition_at
-from ktui._adapters.cluster.topics import Topic, TopicMap
-from ktui._adapters.polling.poller import PollState
-from ktui._adapters.rates.sampling.idle_poller import IdleTopicsPoller
-from ktui._adapters.rates.sampling.offsets_channel import OffsetsChannel
-from ktui._adapters.rates.sampling.poller import RatesPoller
-from ktui._adapters.rates.snapshot import RatesSnapshot
-from ktui._compat.retired.cluster import build_table
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.requests.offsets.wire import API_KEY
+from ktui.adapters.cluster.model import Broker, BrokerState, ClusterSnapshot
+from ktui.adapters.cluster.partitions import partition_at
+from ktui.adapters.cluster.topics import Topic, TopicMap
+from ktui.adapters.polling.poller import PollState
+from ktui.adapters.rates.sampling.idle_poller import IdleTopicsPoller
+from ktui.adapters.rates.sampling.offsets_channel import OffsetsChannel
+from ktui.adapters.rates.sampling.poller import RatesPoller
+from ktui.adapters.rates.snapshot import RatesSnapshot
 from tests.adapters.client.connections.stub import ReceivedRequest, Stub, running
 from tests.adapters.client.requests.offsets.responses import Row, offsets_response
 from tests.adapters.cluster.clusters import partition
 from tests.adapters.polling.poll_states import EmittedEvents
+from tests.support.clusters.tables import build_table
 from tests.support.kio_schemas import load_request_schema
 from tests.support.patience import PATIENCE_S
 

@@ -2,9 +2,9 @@ from __future__ import annotations
 
 from collections.abc import Collection
 
-from ktui._adapters.cluster.topics import Topic, TopicMap
-from ktui._adapters.rates.sampling.busy_topics import IDLE_S, SMALL_CLUSTER_PARTITIONS, BusyTopics
-from ktui._adapters.rates.tracker import TopicRateTracker
+from ktui.adapters.cluster.topics import Topic, TopicMap
+from ktui.adapters.rates.sampling.busy_topics import IDLE_S, SMALL_CLUSTER_PARTITIONS, BusyTopics
+from ktui.adapters.rates.tracker import TopicRateTracker
 from tests.adapters.rates.samples import topic
 
 

@@ -8,8 +8,8 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 import pytest
 
-from ktui._adapters.common.errors import ConfigError, NoResponseError, ProtocolError
-from ktui._adapters.rates.sampling.broker_counters import MetricsEndpoint
+from ktui.adapters.common.errors import ConfigError, NoResponseError, ProtocolError
+from ktui.adapters.rates.sampling.broker_counters import MetricsEndpoint
 from tests.adapters.rates.sample_metrics import STRIMZI
 from tests.support.network.non_kafka_servers import closed_port
 

@@ -2,9 +2,9 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 
-from ktui._adapters.cluster.partitions import Column, column
-from ktui._adapters.cluster.topics import TopicMap
-from ktui._adapters.rates.sampling.idle_topics import (
+from ktui.adapters.cluster.partitions import Column, column
+from ktui.adapters.cluster.topics import TopicMap
+from ktui.adapters.rates.sampling.idle_topics import (
     IdleCheckResult,
     IdleTopics,
     OffsetSample,

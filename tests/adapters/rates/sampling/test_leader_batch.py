@@ -1,10 +1,10 @@
 from __future__ import annotations
 
-from ktui._adapters.client.requests.offsets.wire import MAX_PARTITIONS_PER_REQUEST
-from ktui._adapters.common.steps import run_steps_sync
-from ktui._adapters.rates.sampling.leader_batch import build_leader_batches
-from ktui._adapters.rates.sampling.offsets_requests import build_offset_requests
-from ktui._adapters.rates.tracker import TopicRateTracker
+from ktui.adapters.client.requests.offsets.wire import MAX_PARTITIONS_PER_REQUEST
+from ktui.adapters.common.steps import run_steps_sync
+from ktui.adapters.rates.sampling.leader_batch import build_leader_batches
+from ktui.adapters.rates.sampling.offsets_requests import build_offset_requests
+from ktui.adapters.rates.tracker import TopicRateTracker
 from tests.adapters.rates.sampling.leaders import topic
 
 LARGE = [topic("large", (1,) * 12_000), topic("two", (1, 2, -1, 2))]

@@ -11,14 +11,14 @@ from typing import cast
 
 import pytest
 
-from ktui._adapters.client.connections.link import Link, VersionRange
-from ktui._adapters.client.connections.pool import BrokerPool
-from ktui._adapters.client.connections.response_times import record_timing
-from ktui._adapters.client.requests.log_dirs import LogDirs
-from ktui._adapters.client.requests.offsets.wire import API_KEY
-from ktui._adapters.rates.keys import MeasuredRate, RateMethod
-from ktui._adapters.rates.sampling import measure as module
-from ktui._adapters.rates.sampling.measure import ThroughputMeasurement, measure_rates
+from ktui.adapters.client.connections.link import Link, VersionRange
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.connections.response_times import record_timing
+from ktui.adapters.client.requests.log_dirs import LogDirs
+from ktui.adapters.client.requests.offsets.wire import API_KEY
+from ktui.adapters.rates.keys import MeasuredRate, RateMethod
+from ktui.adapters.rates.sampling import measure as module
+from ktui.adapters.rates.sampling.measure import ThroughputMeasurement, measure_rates
 from tests.adapters.client.connections.stub import Stub
 from tests.adapters.client.requests.offsets.responses import Row, offsets_response
 from tests.adapters.rates.sampling.leaders import VERSION, Leaders, topic, watched

@@ -6,11 +6,11 @@ from typing import Any
 
 import pytest
 
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.cluster.model import Broker, BrokerState, ClusterSnapshot, Quorum, QuorumReplica
-from ktui._adapters.polling.poller import PollState
-from ktui._adapters.rates.exact import BrokerCounters, ExactRates
-from ktui._adapters.rates.sampling import broker_counters
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.cluster.model import Broker, BrokerState, ClusterSnapshot, Quorum, QuorumReplica
+from ktui.adapters.polling.poller import PollState
+from ktui.adapters.rates.exact import BrokerCounters, ExactRates
+from ktui.adapters.rates.sampling import broker_counters
 from tests.support.network.slow_exporter import slow_exporter
 
 IDLE = "kafka_server_kafkarequesthandlerpool_{}requesthandleravgidle_percent 0.97"

@@ -8,20 +8,20 @@ from dataclasses import replace
 
 import pytest
 
-from ktui._adapters.client.requests.offsets import table as offsets_table
-from ktui._adapters.client.requests.offsets.table import DecodedOffsets
-from ktui._adapters.cluster.model import NO_TOPICS_RETURNED, ClusterSnapshot, ReadFailure
-from ktui._adapters.cluster.topics import Topic
-from ktui._adapters.common.steps import Steps
-from ktui._adapters.rates.exact import BrokerCounters
-from ktui._adapters.rates.keys import CLUSTER
-from ktui._adapters.rates.sampling import busy_topics as hot
-from ktui._adapters.rates.sampling import idle_poller as quiet
-from ktui._adapters.rates.sampling import offsets_requests
-from ktui._adapters.rates.sampling import poller as module
-from ktui._adapters.rates.sampling.busy_topics import SMALL_CLUSTER_PARTITIONS
-from ktui._adapters.rates.sampling.offsets_channel import LeaderOffsetsRequest, RawOffsetsResponse
-from ktui._adapters.rates.totals import MAX_MISSED_SAMPLES
+from ktui.adapters.client.requests.offsets import table as offsets_table
+from ktui.adapters.client.requests.offsets.table import DecodedOffsets
+from ktui.adapters.cluster.model import NO_TOPICS_RETURNED, ClusterSnapshot, ReadFailure
+from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.common.steps import Steps
+from ktui.adapters.rates.exact import BrokerCounters
+from ktui.adapters.rates.keys import CLUSTER
+from ktui.adapters.rates.sampling import busy_topics as hot
+from ktui.adapters.rates.sampling import idle_poller as quiet
+from ktui.adapters.rates.sampling import offsets_requests
+from ktui.adapters.rates.sampling import poller as module
+from ktui.adapters.rates.sampling.busy_topics import SMALL_CLUSTER_PARTITIONS
+from ktui.adapters.rates.sampling.offsets_channel import LeaderOffsetsRequest, RawOffsetsResponse
+from ktui.adapters.rates.totals import MAX_MISSED_SAMPLES
 from tests.adapters.rates.sampling.leaders import topic, watched
 from tests.support.patience import PATIENCE_S
 

@@ -8,22 +8,22 @@ from functools import partial
 
 import pytest
 
-from ktui._adapters.common.steps import Steps
-from ktui._adapters.rates import smoothing
-from ktui._adapters.rates.keys import CLUSTER
-from ktui._adapters.rates.sampling import idle_poller as quiet
-from ktui._adapters.rates.sampling import offsets_channel
-from ktui._adapters.rates.sampling import poller as module
-from ktui._adapters.rates.sampling.busy_topics import SMALL_CLUSTER_PARTITIONS
-from ktui._adapters.rates.sampling.offsets_channel import (
+from ktui.adapters.common.steps import Steps
+from ktui.adapters.rates import smoothing
+from ktui.adapters.rates.keys import CLUSTER
+from ktui.adapters.rates.sampling import idle_poller as quiet
+from ktui.adapters.rates.sampling import offsets_channel
+from ktui.adapters.rates.sampling import poller as module
+from ktui.adapters.rates.sampling.busy_topics import SMALL_CLUSTER_PARTITIONS
+from ktui.adapters.rates.sampling.offsets_channel import (
     BACKOFF_AFTER_FAILURES,
     LeaderOffsetsRequest,
     RawOffsetsResponse,
 )
-from ktui._adapters.rates.sampling.poller import SETTLED_TICKS
-from ktui._adapters.rates.store import Tick
-from ktui._adapters.rates.totals import MAX_MISSED_SAMPLES
-from ktui._adapters.rates.tracker import TopicRateTracker
+from ktui.adapters.rates.sampling.poller import SETTLED_TICKS
+from ktui.adapters.rates.store import Tick
+from ktui.adapters.rates.totals import MAX_MISSED_SAMPLES
+from ktui.adapters.rates.tracker import TopicRateTracker
 from tests.adapters.rates.sampling.leaders import topic, watched
 from tests.support.patience import PATIENCE_S
 

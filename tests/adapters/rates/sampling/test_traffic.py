@@ -11,15 +11,15 @@ from typing import Final
 
 import pytest
 
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.client.connections.lane import Lane
-from ktui._adapters.client.connections.link import VersionRange
-from ktui._adapters.client.protocol.primitive_types import uvarint, uvarint_bytes
-from ktui._adapters.client.requests.offsets.wire import API_KEY, offsets_format
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.polling.poller import PollState
-from ktui._adapters.rates.sampling.idle_poller import IdleTopicsPoller
-from ktui._adapters.rates.sampling.poller import RatesPoller
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.connections.link import VersionRange
+from ktui.adapters.client.protocol.primitive_types import uvarint, uvarint_bytes
+from ktui.adapters.client.requests.offsets.wire import API_KEY, offsets_format
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.polling.poller import PollState
+from ktui.adapters.rates.sampling.idle_poller import IdleTopicsPoller
+from ktui.adapters.rates.sampling.poller import RatesPoller
 from tests.support.clusters.rates_cluster import cluster
 from tests.support.virtual_time import run_virtual
 

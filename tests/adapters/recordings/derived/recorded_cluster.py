@@ -7,9 +7,9 @@ from dataclasses import fields, replace
 from pathlib import Path
 from typing import Any
 
-from ktui._adapters.cluster.events import ControllerChanged, SourceName, Stamp
-from ktui._adapters.cluster.model import Controller
-from ktui._adapters.connectors.model import (
+from ktui.adapters.cluster.events import ControllerChanged, SourceName, Stamp
+from ktui.adapters.cluster.model import Controller
+from ktui.adapters.connectors.model import (
     FAILED,
     RUNNING,
     SINK,
@@ -17,7 +17,7 @@ from ktui._adapters.connectors.model import (
     ConnectorsSnapshot,
     ConnectorTask,
 )
-from ktui._adapters.groups.model import (
+from ktui.adapters.groups.model import (
     GroupDescription,
     GroupDetail,
     GroupListing,
@@ -28,10 +28,10 @@ from ktui._adapters.groups.model import (
     Member,
     Stall,
 )
-from ktui._adapters.groups.snapshot import GroupsSnapshot
-from ktui._adapters.live.problem_detector import ProblemDetector
-from ktui._adapters.live.state_publisher import ClusterState
-from ktui._adapters.recordings.documents import SourceHealth
+from ktui.adapters.groups.snapshot import GroupsSnapshot
+from ktui.adapters.live.problem_detector import ProblemDetector
+from ktui.adapters.live.state_publisher import ClusterState
+from ktui.adapters.recordings.documents import SourceHealth
 from tests.adapters.recordings.studio import Studio
 
 

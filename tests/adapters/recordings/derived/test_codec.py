@@ -9,15 +9,15 @@ from pathlib import Path
 
 import pytest
 
-from ktui._adapters.cluster.model import ReadFailure
-from ktui._adapters.common.secret import Secret
-from ktui._adapters.connectors.model import CONNECT_NOT_CONFIGURED, ConnectorsSnapshot
-from ktui._adapters.groups.model import GroupDetail
-from ktui._adapters.groups.schedule import PARTITIONS_PER_S
-from ktui._adapters.groups.snapshot import EMPTY_GROUPS
-from ktui._adapters.live.state_publisher import ClusterState
-from ktui._adapters.problems.limits import ProblemLimits
-from ktui._adapters.problems.model import (
+from ktui.adapters.cluster.model import ReadFailure
+from ktui.adapters.common.secret import Secret
+from ktui.adapters.connectors.model import CONNECT_NOT_CONFIGURED, ConnectorsSnapshot
+from ktui.adapters.groups.model import GroupDetail
+from ktui.adapters.groups.schedule import PARTITIONS_PER_S
+from ktui.adapters.groups.snapshot import EMPTY_GROUPS
+from ktui.adapters.live.state_publisher import ClusterState
+from ktui.adapters.problems.limits import ProblemLimits
+from ktui.adapters.problems.model import (
     TRANSACTION_KINDS,
     Problem,
     ProblemImpact,
@@ -26,15 +26,15 @@ from ktui._adapters.problems.model import (
     Severity,
     SuggestedAction,
 )
-from ktui._adapters.problems.tracker import ProblemsSnapshot
-from ktui._adapters.recordings.derived import codec
-from ktui._adapters.recordings.derived.codec import UNREADABLE, DerivedState, DerivedStateWriter
-from ktui._adapters.recordings.derived.group_codec import decode_group, encode_group
-from ktui._adapters.recordings.derived.pacing import BURST_S, GroupPacer
-from ktui._adapters.recordings.payload import Blobs
-from ktui._adapters.recordings.player import Player
-from ktui._adapters.recordings.recording import Recording
-from ktui._adapters.timeline.kinds import EventKind as Happening
+from ktui.adapters.problems.tracker import ProblemsSnapshot
+from ktui.adapters.recordings.derived import codec
+from ktui.adapters.recordings.derived.codec import UNREADABLE, DerivedState, DerivedStateWriter
+from ktui.adapters.recordings.derived.group_codec import decode_group, encode_group
+from ktui.adapters.recordings.derived.pacing import BURST_S, GroupPacer
+from ktui.adapters.recordings.payload import Blobs
+from ktui.adapters.recordings.player import Player
+from ktui.adapters.recordings.recording import Recording
+from ktui.adapters.timeline.kinds import EventKind as Happening
 from tests.adapters.cluster.histories import BEGAN
 from tests.adapters.recordings.derived.recorded_cluster import (
     RecordedCluster,
@@ -85,7 +85,7 @@ def test_seeking_in_a_replay_restores_the_groups_connectors_and_problems_at_the_
 def test_seeking_restores_groups_and_connectors_without_replaying_earlier_events(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("ktui._adapters.recordings.player.HISTORY_S", 0.0)
+    monkeypatch.setattr("ktui.adapters.recordings.player.HISTORY_S", 0.0)
     cluster = incident(tmp_path / "r")
     tape = Recording(tmp_path / "r")
     player, at = Player(tape), tape.index.chapters[1].at

@@ -2,9 +2,9 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from ktui._adapters.problems.model import Problem, ProblemKind, ProblemSubject, Severity
-from ktui._adapters.problems.tracker import ProblemsSnapshot
-from ktui._adapters.recordings.derived.group_selection import (
+from ktui.adapters.problems.model import Problem, ProblemKind, ProblemSubject, Severity
+from ktui.adapters.problems.tracker import ProblemsSnapshot
+from ktui.adapters.recordings.derived.group_selection import (
     MAX_GROUPS,
     MAX_PARTITIONS,
     recorded_topic_consumers,

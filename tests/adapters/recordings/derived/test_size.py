@@ -9,10 +9,10 @@ from typing import Final
 
 import pytest
 
-from ktui._adapters.live.state_publisher import ClusterState
-from ktui._adapters.recordings.documents import SourceHealth
-from ktui._adapters.recordings.player import Player
-from ktui._adapters.recordings.recording import Recording
+from ktui.adapters.live.state_publisher import ClusterState
+from ktui.adapters.recordings.documents import SourceHealth
+from ktui.adapters.recordings.player import Player
+from ktui.adapters.recordings.recording import Recording
 from tests.adapters.recordings.derived.recorded_cluster import RecordedCluster, group, groups
 
 pytestmark = pytest.mark.thorough

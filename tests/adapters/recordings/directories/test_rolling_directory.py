@@ -9,19 +9,19 @@ from typing import Final
 
 import pytest
 
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.recordings import writer
-from ktui._adapters.recordings.directories.files import list_recordings
-from ktui._adapters.recordings.directories.locations import cluster_directory, locate_recordings
-from ktui._adapters.recordings.directories.tape import DirectoryTape, open_directory_tape
-from ktui._adapters.recordings.directories.writer import (
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.recordings import writer
+from ktui.adapters.recordings.directories.files import list_recordings
+from ktui.adapters.recordings.directories.locations import cluster_directory, locate_recordings
+from ktui.adapters.recordings.directories.tape import DirectoryTape, open_directory_tape
+from ktui.adapters.recordings.directories.writer import (
     FILE_DURATION_S,
     RecordingDirectory,
     RecordingRetention,
 )
-from ktui._adapters.recordings.player import Player
-from ktui._adapters.recordings.recording import Recording
-from ktui._adapters.timeline.kinds import EventKind
+from ktui.adapters.recordings.player import Player
+from ktui.adapters.recordings.recording import Recording
+from ktui.adapters.timeline.kinds import EventKind
 from tests.adapters.recordings.derived.recorded_cluster import (
     RecordedCluster,
     comparable,

@@ -10,10 +10,10 @@ from typing import Any
 import fastavro
 import pytest
 
-from ktui._adapters.common.decoded_text import DecodedText, RecordPart, TextForm
-from ktui._adapters.common.masking import MaskRule, Masks
-from ktui._adapters.records.decoding.avro import create_reader
-from ktui._adapters.records.decoding.registry_client import Schema
+from ktui.adapters.common.decoded_text import DecodedText, RecordPart, TextForm
+from ktui.adapters.common.masking import MaskRule, Masks
+from ktui.adapters.records.decoding.avro import create_reader
+from ktui.adapters.records.decoding.registry_client import Schema
 
 FAR = 253_402_300_800_000
 """The first millisecond of the year 10,000."""

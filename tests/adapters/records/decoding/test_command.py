@@ -10,14 +10,14 @@ from pathlib import Path
 
 import pytest
 
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.common.data_formats import TEXT_FORMATS
-from ktui._adapters.common.decoded_text import RecordPart, TextForm
-from ktui._adapters.common.masking import MASK, MaskRule
-from ktui._adapters.records.decoding import command
-from ktui._tui.cli.records.decoding import create_decoder
-from ktui._tui.profiles.decoder_table import parse_decoder_commands
-from ktui._tui.profiles.table import ConfigTable
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.data_formats import TEXT_FORMATS
+from ktui.adapters.common.decoded_text import RecordPart, TextForm
+from ktui.adapters.common.masking import MASK, MaskRule
+from ktui.adapters.records.decoding import command
+from ktui.tui.cli.records.decoding import create_decoder
+from ktui.tui.profiles.decoder_table import parse_decoder_commands
+from ktui.tui.profiles.table import ConfigTable
 from tests.support.searches import offsets, search
 from tests.tui.scripted_tail import record
 

@@ -10,12 +10,12 @@ from pathlib import Path
 import pytest
 from google.protobuf import descriptor_pb2, descriptor_pool, message_factory, timestamp_pb2
 
-from ktui._adapters.common.decoded_text import DecodedText, RecordPart, TextForm
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.common.masking import MaskRule, Masks
-from ktui._adapters.records.decoding import decoder as decoder_module
-from ktui._adapters.records.decoding.decoder import Decoder
-from ktui._adapters.records.decoding.schemas import SchemaRegistry
+from ktui.adapters.common.decoded_text import DecodedText, RecordPart, TextForm
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.common.masking import MaskRule, Masks
+from ktui.adapters.records.decoding import decoder as decoder_module
+from ktui.adapters.records.decoding.decoder import Decoder
+from ktui.adapters.records.decoding.schemas import SchemaRegistry
 from tests.adapters.records.decoding.avro_samples import CONTENT, ORDER, avro, framed
 from tests.adapters.records.decoding.stub_registry import StubRegistry
 from tests.support.patience import PATIENCE_S
@@ -269,7 +269,7 @@ async def test_decoder_says_which_package_to_install_if_the_avro_library_is_miss
 ) -> None:
     stub.add(12, ORDER)
     monkeypatch.setitem(
-        decoder_module._MODULES, "AVRO", (TextForm.AVRO, "ktui._adapters.records.decoding.not_installed")
+        decoder_module._MODULES, "AVRO", (TextForm.AVRO, "ktui.adapters.records.decoding.not_installed")
     )
     read = await Reader(stub).read(framed(12, b"x"))
     assert read.note == "schema 12: avro needs the registry extra"

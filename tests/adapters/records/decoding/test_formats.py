@@ -12,18 +12,18 @@ import cramjam
 import msgpack
 import pytest
 
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.common.data_formats import AUTO_FORMATS, DataFormat, RecordFormats
-from ktui._adapters.common.decoded_text import RecordPart
-from ktui._adapters.common.masking import MASK, MaskRule, Masks
-from ktui._adapters.records.decoding.decoder import Decoder
-from ktui._compat.retired.exports import record_document
-from ktui._tui.cli.records import tail_text
-from ktui._tui.cli.records.decoding import create_decoder
-from ktui._tui.exports.record_json import record_line
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.data_formats import AUTO_FORMATS, DataFormat, RecordFormats
+from ktui.adapters.common.decoded_text import RecordPart
+from ktui.adapters.common.masking import MASK, MaskRule, Masks
+from ktui.adapters.records.decoding.decoder import Decoder
+from ktui.tui.cli.records import tail_text
+from ktui.tui.cli.records.decoding import create_decoder
+from ktui.tui.exports.record_json import record_line
 from tests.adapters.records.decoding.avro_samples import avro, framed
 from tests.adapters.records.decoding.stub_registry import StubRegistry
 from tests.adapters.records.matching.encoded_values import WRITERS, envelope
+from tests.support.leftovers.exports import record_document
 from tests.support.searches import offsets, search
 from tests.tui.scripted_tail import record
 

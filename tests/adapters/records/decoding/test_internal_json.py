@@ -10,11 +10,11 @@ from typing import Any
 
 import pytest
 
-from ktui._adapters.common.data_formats import AUTO_FORMATS
-from ktui._adapters.common.decoded_text import RecordPart, TextForm
-from ktui._adapters.common.masking import MaskRule, Masks
-from ktui._adapters.records.decoding.decoder import Decoder
-from ktui._adapters.records.record import Record, TimestampType
+from ktui.adapters.common.data_formats import AUTO_FORMATS
+from ktui.adapters.common.decoded_text import RecordPart, TextForm
+from ktui.adapters.common.masking import MaskRule, Masks
+from ktui.adapters.records.decoding.decoder import Decoder
+from ktui.adapters.records.record import Record, TimestampType
 from tests.support.searches import offsets, search
 from tests.support.sweeps import sweep
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._adapters.records.decoding.mirror_records import (
+from ktui.adapters.records.decoding.mirror_records import (
     Checkpoint,
     Heartbeat,
     OffsetSync,

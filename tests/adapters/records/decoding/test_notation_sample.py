@@ -8,10 +8,10 @@ from random import Random
 
 import pytest
 
-from ktui._adapters.common.data_formats import AUTO_FORMATS
-from ktui._adapters.common.decoded_text import RecordPart
-from ktui._adapters.records.decoding.decoder import Decoder
-from ktui._adapters.records.decoding.format_sample import sample_records
+from ktui.adapters.common.data_formats import AUTO_FORMATS
+from ktui.adapters.common.decoded_text import RecordPart
+from ktui.adapters.records.decoding.decoder import Decoder
+from ktui.adapters.records.decoding.format_sample import sample_records
 from tests.tui.scripted_tail import record
 
 WINDOW = struct.pack(">q", 1_790_000_040_000)

@@ -7,9 +7,9 @@ from uuid import UUID
 
 import pytest
 
-from ktui._adapters.common.decoded_text import DecodedText, TextForm
-from ktui._adapters.records.decoding.json_text import MAX_JSON_LENGTH, indent_json, is_json
-from ktui._adapters.records.decoding.plain import (
+from ktui.adapters.common.decoded_text import DecodedText, TextForm
+from ktui.adapters.records.decoding.json_text import MAX_JSON_LENGTH, indent_json, is_json
+from ktui.adapters.records.decoding.plain import (
     decode_prefix,
     hex_lines,
     possible_forms,

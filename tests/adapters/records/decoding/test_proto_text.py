@@ -10,10 +10,10 @@ from typing import Any
 import pytest
 from google.protobuf import descriptor_pb2, descriptor_pool, message_factory, text_format
 
-from ktui._adapters.records.decoding.proto_text import parse_proto
-from ktui._adapters.records.decoding.protobuf import create_reader
-from ktui._adapters.records.decoding.registry_client import Schema
-from ktui._adapters.records.encoding.protobuf import create_encoder
+from ktui.adapters.records.decoding.proto_text import parse_proto
+from ktui.adapters.records.decoding.protobuf import create_reader
+from ktui.adapters.records.decoding.registry_client import Schema
+from ktui.adapters.records.encoding.protobuf import create_encoder
 from tests.support.sweeps import sweep
 
 EVERYTHING = """

@@ -9,11 +9,11 @@ from typing import Any
 import pytest
 from google.protobuf import descriptor_pool, json_format, message_factory
 
-from ktui._adapters.common.decoded_text import DecodedText, RecordPart, TextForm
-from ktui._adapters.common.masking import MaskRule, Masks
-from ktui._adapters.records.decoding.proto_text import parse_proto
-from ktui._adapters.records.decoding.protobuf import create_reader
-from ktui._adapters.records.decoding.registry_client import Schema
+from ktui.adapters.common.decoded_text import DecodedText, RecordPart, TextForm
+from ktui.adapters.common.masking import MaskRule, Masks
+from ktui.adapters.records.decoding.proto_text import parse_proto
+from ktui.adapters.records.decoding.protobuf import create_reader
+from ktui.adapters.records.decoding.registry_client import Schema
 
 TEXT = """
 syntax = "proto3";

@@ -12,11 +12,11 @@ from typing import Any
 import google.type
 from google.protobuf import descriptor_pool, timestamp_pb2
 
-from ktui._adapters.records.decoding.proto_text import parse_proto
-from ktui._adapters.records.decoding.protobuf import create_reader
-from ktui._adapters.records.decoding.protobuf_builtins import BUILTIN_DESCRIPTORS
-from ktui._adapters.records.decoding.registry_client import Schema
-from ktui._adapters.records.encoding.protobuf import create_encoder
+from ktui.adapters.records.decoding.proto_text import parse_proto
+from ktui.adapters.records.decoding.protobuf import create_reader
+from ktui.adapters.records.decoding.protobuf_builtins import BUILTIN_DESCRIPTORS
+from ktui.adapters.records.decoding.registry_client import Schema
+from ktui.adapters.records.encoding.protobuf import create_encoder
 
 
 def published() -> Iterator[Any]:

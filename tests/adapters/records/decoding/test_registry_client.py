@@ -7,15 +7,15 @@ from dataclasses import replace
 
 import pytest
 
-from ktui._adapters.common.decoded_text import DecodedText, RecordPart
-from ktui._adapters.records.decoding.decoder import Decoder
-from ktui._adapters.records.decoding.registry_client import (
+from ktui.adapters.common.decoded_text import DecodedText, RecordPart
+from ktui.adapters.records.decoding.decoder import Decoder
+from ktui.adapters.records.decoding.registry_client import (
     RegistryClient,
     RegistryNotFoundError,
     RegistryResponseLostError,
 )
-from ktui._adapters.records.decoding.schemas import SchemaRegistry, UnavailableSchema
-from ktui._adapters.records.resend.loader import create_resend_draft
+from ktui.adapters.records.decoding.schemas import SchemaRegistry, UnavailableSchema
+from ktui.adapters.records.resend.loader import create_resend_draft
 from tests.adapters.records.decoding.avro_samples import framed
 from tests.adapters.records.decoding.registry_samples import GUID, WRITTEN
 from tests.adapters.records.decoding.stub_registry import GENERATIONS, Generation, StubRegistry

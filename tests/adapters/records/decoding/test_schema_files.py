@@ -8,16 +8,16 @@ from pathlib import Path
 import pytest
 from google.protobuf import descriptor_pb2
 
-from ktui._adapters.common.decoded_text import DecodedText, RecordPart, TextForm
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.common.schema_file import SchemaFile
-from ktui._adapters.records.decoding.decoder import Decoder
-from ktui._adapters.records.decoding.proto_text import parse_proto
-from ktui._adapters.records.decoding.schema_files import read_schema
-from ktui._adapters.records.decoding.schemas import SchemaRegistry
-from ktui._adapters.records.encoding.topic_encoders import load_file_encoders
-from ktui._adapters.records.record import Record, TimestampType
-from ktui._adapters.records.writing.lines import TextLineParser
+from ktui.adapters.common.decoded_text import DecodedText, RecordPart, TextForm
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.common.schema_file import SchemaFile
+from ktui.adapters.records.decoding.decoder import Decoder
+from ktui.adapters.records.decoding.proto_text import parse_proto
+from ktui.adapters.records.decoding.schema_files import read_schema
+from ktui.adapters.records.decoding.schemas import SchemaRegistry
+from ktui.adapters.records.encoding.topic_encoders import load_file_encoders
+from ktui.adapters.records.record import Record, TimestampType
+from ktui.adapters.records.writing.lines import TextLineParser
 
 ITEM = {"type": "record", "name": "Item", "namespace": "shop", "fields": [{"name": "sku", "type": "string"}]}
 ORDER = {

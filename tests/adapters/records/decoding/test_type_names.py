@@ -14,22 +14,22 @@ import fastavro
 import pytest
 from google.protobuf import descriptor_pb2
 
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.common.data_formats import AUTO_FORMATS, TEXT_FORMATS, RecordFormats
-from ktui._adapters.common.decoded_text import RecordPart
-from ktui._adapters.common.exact_json import parse_json
-from ktui._adapters.common.masking import MaskRule, Masks
-from ktui._adapters.common.schema_file import SchemaFile
-from ktui._adapters.records.decoding.decoder import Decoder
-from ktui._adapters.records.decoding.proto_text import parse_proto
-from ktui._adapters.records.decoding.registry_client import Schema
-from ktui._adapters.records.decoding.schemas import SchemaRegistry
-from ktui._adapters.records.encoding import avro as avro_encoding
-from ktui._adapters.records.encoding import json_schema, protobuf
-from ktui._adapters.records.encoding.errors import SchemaMismatchError
-from ktui._adapters.records.queries.field_syntax import parse_fields
-from ktui._tui.cli.records.tail_fields import field_formatter
-from ktui._tui.cli.records.tail_text import record_line
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.data_formats import AUTO_FORMATS, TEXT_FORMATS, RecordFormats
+from ktui.adapters.common.decoded_text import RecordPart
+from ktui.adapters.common.exact_json import parse_json
+from ktui.adapters.common.masking import MaskRule, Masks
+from ktui.adapters.common.schema_file import SchemaFile
+from ktui.adapters.records.decoding.decoder import Decoder
+from ktui.adapters.records.decoding.proto_text import parse_proto
+from ktui.adapters.records.decoding.registry_client import Schema
+from ktui.adapters.records.decoding.schemas import SchemaRegistry
+from ktui.adapters.records.encoding import avro as avro_encoding
+from ktui.adapters.records.encoding import json_schema, protobuf
+from ktui.adapters.records.encoding.errors import SchemaMismatchError
+from ktui.adapters.records.queries.field_syntax import parse_fields
+from ktui.tui.cli.records.tail_fields import field_formatter
+from ktui.tui.cli.records.tail_text import record_line
 from tests.adapters.records.decoding.avro_samples import avro, framed
 from tests.adapters.records.decoding.stub_registry import StubRegistry
 from tests.support.searches import offsets, search

@@ -7,19 +7,19 @@ from collections.abc import Iterator
 
 import pytest
 
-from ktui._adapters.common.decoded_text import DecodedText, RecordPart, TextForm
-from ktui._adapters.common.masking import MaskRule, Masks
-from ktui._adapters.parsing.json_fields import ABSENT, EvaluationPendingError
-from ktui._adapters.records.decoding.decoder import Decoder
-from ktui._adapters.records.decoding.registry_client import SubjectSchemaId
-from ktui._adapters.records.decoding.schemas import SchemaRegistry
-from ktui._adapters.records.decoding.writer_schema import WriterSchema, detect_writer_schema
-from ktui._adapters.records.filters.parser import parse_filter
-from ktui._adapters.records.record import Record, TimestampType
-from ktui._compat.wrappers.filter_decoders import KeyTextDecoder, ValueJsonDecoder
+from ktui.adapters.common.decoded_text import DecodedText, RecordPart, TextForm
+from ktui.adapters.common.masking import MaskRule, Masks
+from ktui.adapters.parsing.json_fields import ABSENT, EvaluationPendingError
+from ktui.adapters.records.decoding.decoder import Decoder
+from ktui.adapters.records.decoding.registry_client import SubjectSchemaId
+from ktui.adapters.records.decoding.schemas import SchemaRegistry
+from ktui.adapters.records.decoding.writer_schema import WriterSchema, detect_writer_schema
+from ktui.adapters.records.filters.parser import parse_filter
+from ktui.adapters.records.record import Record, TimestampType
 from tests.adapters.records.decoding.avro_samples import avro, framed
 from tests.adapters.records.decoding.registry_samples import GUID, WRITTEN
 from tests.adapters.records.decoding.stub_registry import CONFLUENT_8, StubRegistry
+from tests.support.leftovers.filter_decoders import KeyTextDecoder, ValueJsonDecoder
 
 IN_HEADER = b"\x01" + GUID.bytes
 

@@ -10,11 +10,11 @@ from typing import Any
 import fastavro
 import pytest
 
-from ktui._adapters.common.exact_json import parse_json
-from ktui._adapters.records.decoding.avro import create_reader
-from ktui._adapters.records.decoding.registry_client import ReferencedSchema, Schema
-from ktui._adapters.records.encoding.avro import create_encoder
-from ktui._adapters.records.encoding.errors import SchemaMismatchError
+from ktui.adapters.common.exact_json import parse_json
+from ktui.adapters.records.decoding.avro import create_reader
+from ktui.adapters.records.decoding.registry_client import ReferencedSchema, Schema
+from ktui.adapters.records.encoding.avro import create_encoder
+from ktui.adapters.records.encoding.errors import SchemaMismatchError
 
 
 def record(**fields: object) -> dict[str, Any]:

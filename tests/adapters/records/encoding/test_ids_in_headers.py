@@ -11,15 +11,15 @@ from confluent_kafka.schema_registry import SchemaRegistryClient, header_schema_
 from confluent_kafka.schema_registry.avro import AvroDeserializer, AvroSerializer
 from confluent_kafka.serialization import MessageField, SerializationContext
 
-from ktui._adapters.common.decoded_text import RecordPart
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.records.decoding.decoder import Decoder
-from ktui._adapters.records.decoding.registry_client import RegistryClient
-from ktui._adapters.records.decoding.schemas import SchemaRegistry
-from ktui._adapters.records.encoding.topic_encoders import fetch_latest_encoders
-from ktui._adapters.records.record import Record, TimestampType
-from ktui._adapters.records.writing.lines import TextLineParser
-from ktui._adapters.records.writing.new_records import NewRecord
+from ktui.adapters.common.decoded_text import RecordPart
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.records.decoding.decoder import Decoder
+from ktui.adapters.records.decoding.registry_client import RegistryClient
+from ktui.adapters.records.decoding.schemas import SchemaRegistry
+from ktui.adapters.records.encoding.topic_encoders import fetch_latest_encoders
+from ktui.adapters.records.record import Record, TimestampType
+from ktui.adapters.records.writing.lines import TextLineParser
+from ktui.adapters.records.writing.new_records import NewRecord
 from tests.adapters.records.decoding.stub_registry import CONFLUENT_8, StubRegistry
 
 GUID = UUID("6ba7b810-9dad-11d1-80b4-00c04fd430c8")

@@ -4,10 +4,10 @@ import json
 
 import pytest
 
-from ktui._adapters.common.exact_json import parse_json
-from ktui._adapters.records.decoding.registry_client import ReferencedSchema, Schema
-from ktui._adapters.records.encoding.errors import SchemaMismatchError
-from ktui._adapters.records.encoding.json_schema import create_encoder
+from ktui.adapters.common.exact_json import parse_json
+from ktui.adapters.records.decoding.registry_client import ReferencedSchema, Schema
+from ktui.adapters.records.encoding.errors import SchemaMismatchError
+from ktui.adapters.records.encoding.json_schema import create_encoder
 from tests.adapters.records.decoding.stub_registry import StubRegistry
 
 ITEM = Schema(

@@ -5,12 +5,12 @@ import json
 
 import pytest
 
-from ktui._adapters.common.exact_json import parse_json
-from ktui._adapters.records.decoding.proto_text import parse_proto
-from ktui._adapters.records.decoding.protobuf import create_reader
-from ktui._adapters.records.decoding.registry_client import Schema
-from ktui._adapters.records.encoding.errors import SchemaMismatchError
-from ktui._adapters.records.encoding.protobuf import create_encoder
+from ktui.adapters.common.exact_json import parse_json
+from ktui.adapters.records.decoding.proto_text import parse_proto
+from ktui.adapters.records.decoding.protobuf import create_reader
+from ktui.adapters.records.decoding.registry_client import Schema
+from ktui.adapters.records.encoding.errors import SchemaMismatchError
+from ktui.adapters.records.encoding.protobuf import create_encoder
 
 TEXT = """
 syntax = "proto3";

@@ -7,11 +7,11 @@ from collections.abc import Iterator
 
 import pytest
 
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.records.decoding.registry_client import RegistryClient, RegistryNotFoundError
-from ktui._adapters.records.encoding.topic_encoders import TopicEncoders, fetch_latest_encoders
-from ktui._adapters.records.writing.lines import JsonLineParser, TextLineParser
-from ktui._adapters.records.writing.new_records import NewRecord
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.records.decoding.registry_client import RegistryClient, RegistryNotFoundError
+from ktui.adapters.records.encoding.topic_encoders import TopicEncoders, fetch_latest_encoders
+from ktui.adapters.records.writing.lines import JsonLineParser, TextLineParser
+from ktui.adapters.records.writing.new_records import NewRecord
 from tests.adapters.records.decoding.stub_registry import StubRegistry
 
 ORDER = {"type": "record", "name": "Order", "fields": [{"name": "id", "type": "int"}]}

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from ktui._adapters.records.record import Record, TimestampType
+from ktui.adapters.records.record import Record, TimestampType
 
 NOW = 1_700_000_000_000
 

@@ -6,7 +6,7 @@ import json
 
 import pytest
 
-from ktui._adapters.records.filters.parser import parse_filter
+from ktui.adapters.records.filters.parser import parse_filter
 from tests.adapters.records.reading.batch_builders import SampleRecord, batch
 from tests.adapters.records.reading.scan_helpers import Wanted, job, scanned
 

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._adapters.records.filters.hints import syntax_hint
-from ktui._adapters.records.filters.parser import parse_filter
+from ktui.adapters.records.filters.hints import syntax_hint
+from ktui.adapters.records.filters.parser import parse_filter
 
 
 @pytest.mark.parametrize(

@@ -6,8 +6,8 @@ import random
 
 import pytest
 
-from ktui._adapters.records.filters import needles
-from ktui._adapters.records.filters.needles import find_last, is_surely_absent
+from ktui.adapters.records.filters import needles
+from ktui.adapters.records.filters.needles import find_last, is_surely_absent
 from tests.support.sweeps import sweep
 
 

@@ -2,7 +2,7 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._adapters.records.filters.parser import parse_filter
+from ktui.adapters.records.filters.parser import parse_filter
 from tests.adapters.records.filters.sample_records import NOW, record
 
 

@@ -5,7 +5,7 @@ import re
 
 import pytest
 
-from ktui._adapters.records.filters.regex_literal import required_literal
+from ktui.adapters.records.filters.regex_literal import required_literal
 
 
 @pytest.mark.parametrize(

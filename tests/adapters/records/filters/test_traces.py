@@ -7,8 +7,8 @@ from uuid import UUID
 
 import pytest
 
-from ktui._adapters.records.filters.parser import parse_filter
-from ktui._adapters.records.filters.traces import Trace, extract_traces
+from ktui.adapters.records.filters.parser import parse_filter
+from ktui.adapters.records.filters.traces import Trace, extract_traces
 from tests.support.records import record
 
 TRACE = "0bf92f3577b34da6a3ce929d0e0e4736"

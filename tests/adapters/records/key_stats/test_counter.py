@@ -7,8 +7,8 @@ from collections import Counter
 
 import pytest
 
-from ktui._adapters.records.key_stats.counter import DistinctCounter, KeyCounter
-from ktui._adapters.records.record import Record, TimestampType
+from ktui.adapters.records.key_stats.counter import DistinctCounter, KeyCounter
+from ktui.adapters.records.record import Record, TimestampType
 
 
 def keyed(key: bytes | None, partition: int = 0) -> Record:

@@ -13,11 +13,11 @@ from typing import Any, Final
 
 import pytest
 
-from ktui._adapters.client.batches.record_batch import parse_batches
-from ktui._adapters.cluster.topics import TopicSettings
-from ktui._adapters.common.errors import AuthorizationError, NoResponseError
-from ktui._adapters.records.key_stats.model import KeyStats, Percentiles, SampleLimit, SampleLimits, SkewCause
-from ktui._adapters.records.key_stats.sampler import sample_keys
+from ktui.adapters.client.batches.record_batch import parse_batches
+from ktui.adapters.cluster.topics import TopicSettings
+from ktui.adapters.common.errors import AuthorizationError, NoResponseError
+from ktui.adapters.records.key_stats.model import KeyStats, Percentiles, SampleLimit, SampleLimits, SkewCause
+from ktui.adapters.records.key_stats.sampler import sample_keys
 from tests.support.clusters.log_cluster import NOW_MS, FakePartition, LogCluster
 from tests.support.virtual_time import run_virtual
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import random
 
-from ktui._adapters.records.key_stats.stretches import MAX_PARTITIONS, plan_stretches
+from ktui.adapters.records.key_stats.stretches import MAX_PARTITIONS, plan_stretches
 
 
 def test_sampled_offset_ranges_stay_within_bounds_and_never_overlap() -> None:

@@ -13,11 +13,11 @@ from typing import Any, NamedTuple
 import pytest
 from google.protobuf.timestamp_pb2 import Timestamp
 
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.common.data_formats import AUTO_FORMATS, TEXT_FORMATS
-from ktui._adapters.records.filters.parser import parse_filter
-from ktui._adapters.records.matching import matcher
-from ktui._adapters.records.reading.context import TailContext
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.data_formats import AUTO_FORMATS, TEXT_FORMATS
+from ktui.adapters.records.filters.parser import parse_filter
+from ktui.adapters.records.matching import matcher
+from ktui.adapters.records.reading.context import TailContext
 from tests.adapters.records.decoding.avro_samples import avro, framed
 from tests.adapters.records.decoding.stub_registry import StubRegistry
 from tests.support.searches import offsets, search

@@ -6,12 +6,12 @@ from random import Random
 
 import pytest
 
-from ktui._adapters.common.data_formats import DataFormat, RecordFormats
-from ktui._adapters.common.decoded_text import RecordPart
-from ktui._adapters.common.exact_json import dump_exact_json, parse_json
-from ktui._adapters.records.decoding.decoder import Decoder
-from ktui._adapters.records.matching import matcher
-from ktui._tui.cli.records.tail_text import record_line
+from ktui.adapters.common.data_formats import DataFormat, RecordFormats
+from ktui.adapters.common.decoded_text import RecordPart
+from ktui.adapters.common.exact_json import dump_exact_json, parse_json
+from ktui.adapters.records.decoding.decoder import Decoder
+from ktui.adapters.records.matching import matcher
+from ktui.tui.cli.records.tail_text import record_line
 from tests.adapters.records.matching.encoded_values import WRITERS
 from tests.support.searches import offsets, search
 from tests.support.sweeps import sweep

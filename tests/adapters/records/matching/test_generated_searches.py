@@ -8,13 +8,13 @@ from itertools import islice
 
 import pytest
 
-from ktui._adapters.common.data_formats import AUTO_FORMATS
-from ktui._adapters.common.decoded_text import RecordPart
-from ktui._adapters.records.decoding.decoder import Decoder
-from ktui._adapters.records.decoding.schemas import SchemaRegistry
-from ktui._adapters.records.filters.parser import parse_filter
-from ktui._adapters.records.matching import matcher
-from ktui._tui.text.sanitise import safe
+from ktui.adapters.common.data_formats import AUTO_FORMATS
+from ktui.adapters.common.decoded_text import RecordPart
+from ktui.adapters.records.decoding.decoder import Decoder
+from ktui.adapters.records.decoding.schemas import SchemaRegistry
+from ktui.adapters.records.filters.parser import parse_filter
+from ktui.adapters.records.matching import matcher
+from ktui.tui.text.sanitise import safe
 from tests.adapters.records.decoding.stub_registry import StubRegistry
 from tests.support.key_searches.topics import VALUE, generate
 from tests.support.key_searches.wrappers import WRAPPERS, Kind, register_schemas

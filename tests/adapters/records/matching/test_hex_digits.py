@@ -7,11 +7,11 @@ from uuid import UUID
 
 import pytest
 
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.common.data_formats import DataFormat, RecordFormats
-from ktui._adapters.common.decoded_text import RecordPart
-from ktui._adapters.common.masking import MaskRule
-from ktui._adapters.records.matching import matcher
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.data_formats import DataFormat, RecordFormats
+from ktui.adapters.common.decoded_text import RecordPart
+from ktui.adapters.common.masking import MaskRule
+from ktui.adapters.records.matching import matcher
 from tests.support.searches import key_option, offsets, search, search_with
 from tests.tui.scripted_tail import record
 

@@ -9,15 +9,15 @@ from uuid import UUID
 
 import pytest
 
-from ktui._adapters.common.data_formats import AUTO_FORMATS, DataFormat, RecordFormats
-from ktui._adapters.common.decoded_text import RecordPart, TextForm
-from ktui._adapters.records.decoding.decoder import Decoder
-from ktui._adapters.records.decoding.schemas import SchemaRegistry
-from ktui._adapters.records.filters.hints import syntax_hint
-from ktui._adapters.records.filters.parser import parse_filter
-from ktui._adapters.records.matching import matcher
-from ktui._adapters.records.tail_spec import TailSpec
-from ktui._tui.exports.record_json import record_line
+from ktui.adapters.common.data_formats import AUTO_FORMATS, DataFormat, RecordFormats
+from ktui.adapters.common.decoded_text import RecordPart, TextForm
+from ktui.adapters.records.decoding.decoder import Decoder
+from ktui.adapters.records.decoding.schemas import SchemaRegistry
+from ktui.adapters.records.filters.hints import syntax_hint
+from ktui.adapters.records.filters.parser import parse_filter
+from ktui.adapters.records.matching import matcher
+from ktui.adapters.records.tail_spec import TailSpec
+from ktui.tui.exports.record_json import record_line
 from tests.adapters.records.decoding.avro_samples import avro, framed
 from tests.adapters.records.decoding.stub_registry import StubRegistry
 from tests.adapters.records.matching.encoded_values import envelope

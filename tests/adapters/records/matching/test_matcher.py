@@ -12,13 +12,13 @@ from uuid import NAMESPACE_OID, uuid5
 import msgpack
 import pytest
 
-from ktui._adapters.common.data_formats import AUTO_FORMATS, TEXT_FORMATS
-from ktui._adapters.records.decoding.decoder import Decoder
-from ktui._adapters.records.filters.conditions import RecordContents
-from ktui._adapters.records.filters.filter import Filter
-from ktui._adapters.records.filters.parser import parse_filter
-from ktui._adapters.records.partitioning.learner import PartitionerLearner
-from ktui._adapters.records.record import Record
+from ktui.adapters.common.data_formats import AUTO_FORMATS, TEXT_FORMATS
+from ktui.adapters.records.decoding.decoder import Decoder
+from ktui.adapters.records.filters.conditions import RecordContents
+from ktui.adapters.records.filters.filter import Filter
+from ktui.adapters.records.filters.parser import parse_filter
+from ktui.adapters.records.partitioning.learner import PartitionerLearner
+from ktui.adapters.records.record import Record
 from tests.adapters.records.matching.encoded_values import envelope
 from tests.support.searches import key_option, offsets, search, search_with
 from tests.tui.scripted_tail import record

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._adapters.common.data_formats import DataFormat
-from ktui._adapters.common.decoded_text import RecordPart
-from ktui._adapters.records.decoding.command_reader import CommandReader
-from ktui._adapters.records.matching.part_reader import PartReader
-from ktui._adapters.records.record import Record, TimestampType
+from ktui.adapters.common.data_formats import DataFormat
+from ktui.adapters.common.decoded_text import RecordPart
+from ktui.adapters.records.decoding.command_reader import CommandReader
+from ktui.adapters.records.matching.part_reader import PartReader
+from ktui.adapters.records.record import Record, TimestampType
 
 
 @pytest.mark.parametrize(

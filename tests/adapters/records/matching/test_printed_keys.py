@@ -16,21 +16,21 @@ import pytest
 from confluent_kafka.serialization import DoubleSerializer, IntegerSerializer, StringSerializer
 from google.protobuf import descriptor_pb2, descriptor_pool, message_factory
 
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.common.data_formats import AUTO_FORMATS, TEXT_FORMATS
-from ktui._adapters.common.decoded_text import RecordPart
-from ktui._adapters.common.masking import MaskRule, Masks
-from ktui._adapters.records.decoding.decoder import Decoder
-from ktui._adapters.records.decoding.schemas import SchemaRegistry
-from ktui._adapters.records.filters.key_words import quote
-from ktui._adapters.records.filters.parser import parse_filter
-from ktui._adapters.records.matching import matcher
-from ktui._adapters.records.queries.field_syntax import parse_fields
-from ktui._adapters.records.record import Record
-from ktui._adapters.records.tail_spec import TailSpec
-from ktui._tui.cli.records.tail_fields import field_formatter
-from ktui._tui.cli.records.tail_text import record_line
-from ktui._tui.exports import record_json
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.data_formats import AUTO_FORMATS, TEXT_FORMATS
+from ktui.adapters.common.decoded_text import RecordPart
+from ktui.adapters.common.masking import MaskRule, Masks
+from ktui.adapters.records.decoding.decoder import Decoder
+from ktui.adapters.records.decoding.schemas import SchemaRegistry
+from ktui.adapters.records.filters.key_words import quote
+from ktui.adapters.records.filters.parser import parse_filter
+from ktui.adapters.records.matching import matcher
+from ktui.adapters.records.queries.field_syntax import parse_fields
+from ktui.adapters.records.record import Record
+from ktui.adapters.records.tail_spec import TailSpec
+from ktui.tui.cli.records.tail_fields import field_formatter
+from ktui.tui.cli.records.tail_text import record_line
+from ktui.tui.exports import record_json
 from tests.adapters.records.decoding.avro_samples import avro, framed
 from tests.adapters.records.decoding.stub_registry import StubRegistry
 from tests.support.searches import key_option, offsets, search_with

@@ -9,16 +9,16 @@ from typing import Final
 
 import pytest
 
-from ktui._adapters.common.data_formats import AUTO_FORMATS, DataFormat, RecordFormats
-from ktui._adapters.common.decoded_text import RecordPart
-from ktui._adapters.common.masking import MaskRule
-from ktui._adapters.dlq.masks import DeadLetterMasks
-from ktui._adapters.records.decoding.decoder import Decoder
-from ktui._adapters.records.decoding.schemas import SchemaRegistry
-from ktui._adapters.records.filters.parser import parse_filter
-from ktui._adapters.records.tail_spec import TailSpec
-from ktui._tui.resources.records import tail_filter
-from ktui._tui.views.tail.trace_form import key_filter
+from ktui.adapters.common.data_formats import AUTO_FORMATS, DataFormat, RecordFormats
+from ktui.adapters.common.decoded_text import RecordPart
+from ktui.adapters.common.masking import MaskRule
+from ktui.adapters.dlq.masks import DeadLetterMasks
+from ktui.adapters.records.decoding.decoder import Decoder
+from ktui.adapters.records.decoding.schemas import SchemaRegistry
+from ktui.adapters.records.filters.parser import parse_filter
+from ktui.adapters.records.tail_spec import TailSpec
+from ktui.tui.resources.records import tail_filter
+from ktui.tui.views.tail.trace_form import key_filter
 from tests.adapters.records.decoding.avro_samples import avro, framed
 from tests.adapters.records.decoding.stub_registry import StubRegistry
 from tests.support.corpus.topics import SCHEMAS, TOPICS, records_of

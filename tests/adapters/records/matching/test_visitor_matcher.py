@@ -8,27 +8,27 @@ from types import SimpleNamespace
 
 import pytest
 
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.common.data_formats import AUTO_FORMATS, DataFormat
-from ktui._adapters.common.decoded_text import RecordPart
-from ktui._adapters.common.errors import AdapterError
-from ktui._adapters.common.masking import MaskRule
-from ktui._adapters.common.schema_file import SchemaFile
-from ktui._adapters.dlq.visitor_masks import VisitorMasks
-from ktui._adapters.records.decoding.decoder import Decoder
-from ktui._adapters.records.filters.parser import parse_filter
-from ktui._adapters.records.matching import matcher
-from ktui._adapters.records.matching.visitor_matcher import MASKED_HINT
-from ktui._adapters.records.queries.field_reader import FieldReader
-from ktui._adapters.records.queries.field_syntax import parse_fields
-from ktui._adapters.records.queries.runner import QueryRunner
-from ktui._adapters.records.query_spec import RecordQuery
-from ktui._adapters.records.reading.start import make_filter_adapter, registry_for
-from ktui._adapters.records.tail_snapshot import StopReason
-from ktui._adapters.records.tail_spec import TailSpec
-from ktui._tui.text.times import TimeFormatter
-from ktui._tui.views.tail.record_text import RecordDisplayOptions, ValueMode, record_lines, value_to_copy
-from ktui._tui.views.tail.schema_links import schema_location
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.data_formats import AUTO_FORMATS, DataFormat
+from ktui.adapters.common.decoded_text import RecordPart
+from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.common.masking import MaskRule
+from ktui.adapters.common.schema_file import SchemaFile
+from ktui.adapters.dlq.visitor_masks import VisitorMasks
+from ktui.adapters.records.decoding.decoder import Decoder
+from ktui.adapters.records.filters.parser import parse_filter
+from ktui.adapters.records.matching import matcher
+from ktui.adapters.records.matching.visitor_matcher import MASKED_HINT
+from ktui.adapters.records.queries.field_reader import FieldReader
+from ktui.adapters.records.queries.field_syntax import parse_fields
+from ktui.adapters.records.queries.runner import QueryRunner
+from ktui.adapters.records.query_spec import RecordQuery
+from ktui.adapters.records.reading.start import make_filter_adapter, registry_for
+from ktui.adapters.records.tail_snapshot import StopReason
+from ktui.adapters.records.tail_spec import TailSpec
+from ktui.tui.text.times import TimeFormatter
+from ktui.tui.views.tail.record_text import RecordDisplayOptions, ValueMode, record_lines, value_to_copy
+from ktui.tui.views.tail.schema_links import schema_location
 from tests.adapters.records.decoding.stub_registry import StubRegistry
 from tests.support.searches import offsets, scan_records, search
 from tests.tui.scripted_tail import record

@@ -5,8 +5,8 @@ import random
 import pytest
 from confluent_kafka import cimpl
 
-from ktui._adapters.records.partitioning.learner import PartitionerLearner
-from ktui._adapters.records.partitioning.partitioners import (
+from ktui.adapters.records.partitioning.learner import PartitionerLearner
+from ktui.adapters.records.partitioning.partitioners import (
     PARTITIONERS,
     fnv1a,
     java_bytes_hash,

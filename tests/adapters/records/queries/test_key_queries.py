@@ -8,16 +8,16 @@ from types import SimpleNamespace
 
 import pytest
 
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.common.data_formats import AUTO_FORMATS, TEXT_FORMATS
-from ktui._adapters.common.decoded_text import RecordPart
-from ktui._adapters.common.masking import MaskRule, Masks
-from ktui._adapters.records.decoding.decoder import Decoder
-from ktui._adapters.records.queries.field_reader import FieldReader
-from ktui._adapters.records.queries.field_syntax import parse_fields
-from ktui._adapters.records.queries.runner import QueryRunner
-from ktui._adapters.records.query_spec import Absence, RecordQuery
-from ktui._tui.exports.record_fields import group_cells, group_labels
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.data_formats import AUTO_FORMATS, TEXT_FORMATS
+from ktui.adapters.common.decoded_text import RecordPart
+from ktui.adapters.common.masking import MaskRule, Masks
+from ktui.adapters.records.decoding.decoder import Decoder
+from ktui.adapters.records.queries.field_reader import FieldReader
+from ktui.adapters.records.queries.field_syntax import parse_fields
+from ktui.adapters.records.queries.runner import QueryRunner
+from ktui.adapters.records.query_spec import Absence, RecordQuery
+from ktui.tui.exports.record_fields import group_cells, group_labels
 from tests.support.queries import serve_records
 from tests.support.searches import key_option
 from tests.tui.scripted_tail import record

@@ -7,16 +7,16 @@ import random
 
 import pytest
 
-from ktui._adapters.common.data_formats import AUTO_FORMATS, TEXT_FORMATS, RecordFormats
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.common.masking import MASK, MaskRule, Masks
-from ktui._adapters.records.decoding.decoder import Decoder
-from ktui._adapters.records.lazy_records import LazyRecords
-from ktui._adapters.records.queries import counter, latest
-from ktui._adapters.records.queries.field_reader import FieldReader
-from ktui._adapters.records.queries.field_syntax import parse_fields
-from ktui._adapters.records.query_spec import Absence, RecordCounts
-from ktui._adapters.records.record import Record, TimestampType
+from ktui.adapters.common.data_formats import AUTO_FORMATS, TEXT_FORMATS, RecordFormats
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.common.masking import MASK, MaskRule, Masks
+from ktui.adapters.records.decoding.decoder import Decoder
+from ktui.adapters.records.lazy_records import LazyRecords
+from ktui.adapters.records.queries import counter, latest
+from ktui.adapters.records.queries.field_reader import FieldReader
+from ktui.adapters.records.queries.field_syntax import parse_fields
+from ktui.adapters.records.query_spec import Absence, RecordCounts
+from ktui.adapters.records.record import Record, TimestampType
 from tests.tui.scripted_tail import record
 
 VALUES = [

@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-from ktui._adapters.client.batches.aborted import AbortedTransactionFilter
-from ktui._adapters.client.batches.record_batch import parse_batches
-from ktui._adapters.records.filters.filter import MATCH_ALL, Filter
-from ktui._adapters.records.reading.scan import ScanJob, scan
-from ktui._adapters.records.record import Record
+from ktui.adapters.client.batches.aborted import AbortedTransactionFilter
+from ktui.adapters.client.batches.record_batch import parse_batches
+from ktui.adapters.records.filters.filter import MATCH_ALL, Filter
+from ktui.adapters.records.reading.scan import ScanJob, scan
+from ktui.adapters.records.record import Record
 
 
 class Wanted:

@@ -6,13 +6,13 @@ import asyncio
 
 import pytest
 
-from ktui._adapters.records.filters.parser import parse_filter
-from ktui._adapters.records.reading.start import start_tail
-from ktui._adapters.records.tail_snapshot import TailSnapshot
-from ktui._adapters.records.tail_spec import TailSpec
-from ktui._adapters.records.tail_start import LastRecords
-from ktui._tui.views.tail.lines import counts_line, empty_list_message
-from ktui._widgets.text.cells import plain
+from ktui.adapters.records.filters.parser import parse_filter
+from ktui.adapters.records.reading.start import start_tail
+from ktui.adapters.records.tail_snapshot import TailSnapshot
+from ktui.adapters.records.tail_spec import TailSpec
+from ktui.adapters.records.tail_start import LastRecords
+from ktui.tui.views.tail.lines import counts_line, empty_list_message
+from ktui.widgets.text.cells import plain
 from tests.support.clusters.log_cluster import FakePartition, LogCluster
 from tests.support.virtual_time import run_virtual
 

@@ -6,18 +6,18 @@ from typing import Any, Final
 
 import pytest
 
-from ktui._adapters.client.reader import PartitionReader
-from ktui._adapters.client.types import TopicDescription
-from ktui._adapters.cluster.partitions import Partition
-from ktui._adapters.records.reading import engine as engine_module
-from ktui._adapters.records.reading import nearby
-from ktui._adapters.records.reading.context import TailContext
-from ktui._adapters.records.reading.engine import TailEngine
-from ktui._adapters.records.reading.partition_cursor import PartitionCursor
-from ktui._adapters.records.reading.record_buffer import RecordBuffer
-from ktui._adapters.records.record import Record, TimestampType
-from ktui._adapters.records.tail_snapshot import StopReason
-from ktui._adapters.records.tail_spec import TailSpec
+from ktui.adapters.client.reader import PartitionReader
+from ktui.adapters.client.types import TopicDescription
+from ktui.adapters.cluster.partitions import Partition
+from ktui.adapters.records.reading import engine as engine_module
+from ktui.adapters.records.reading import nearby
+from ktui.adapters.records.reading.context import TailContext
+from ktui.adapters.records.reading.engine import TailEngine
+from ktui.adapters.records.reading.partition_cursor import PartitionCursor
+from ktui.adapters.records.reading.record_buffer import RecordBuffer
+from ktui.adapters.records.record import Record, TimestampType
+from ktui.adapters.records.tail_snapshot import StopReason
+from ktui.adapters.records.tail_spec import TailSpec
 from tests.support.clusters.log_cluster import LogCluster
 
 UNUSED: Final[Any] = None

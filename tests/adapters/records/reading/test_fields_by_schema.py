@@ -8,20 +8,20 @@ from dataclasses import replace
 
 import pytest
 
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.records.decoding.schemas import SchemaRegistry
-from ktui._adapters.records.filters.filter import Filter
-from ktui._adapters.records.filters.parser import parse_filter
-from ktui._adapters.records.reading.context import TailContext
-from ktui._adapters.records.reading.record_buffer import RecordBuffer
-from ktui._adapters.records.reading.scan import ScanJob, scan
-from ktui._adapters.records.reading.start import LiveTail
-from ktui._adapters.records.tail_spec import TailSpec
-from ktui._compat.wrappers.filter_decoders import ValueJsonDecoder
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.records.decoding.schemas import SchemaRegistry
+from ktui.adapters.records.filters.filter import Filter
+from ktui.adapters.records.filters.parser import parse_filter
+from ktui.adapters.records.reading.context import TailContext
+from ktui.adapters.records.reading.record_buffer import RecordBuffer
+from ktui.adapters.records.reading.scan import ScanJob, scan
+from ktui.adapters.records.reading.start import LiveTail
+from ktui.adapters.records.tail_spec import TailSpec
 from tests.adapters.records.decoding.avro_samples import avro, framed
 from tests.adapters.records.decoding.stub_registry import StubRegistry
 from tests.adapters.records.reading.batch_builders import SampleRecord, batch
 from tests.adapters.records.reading.unconnected import Unconnected
+from tests.support.leftovers.filter_decoders import ValueJsonDecoder
 from tests.support.patience import PATIENCE_S
 
 ORDER = {
@@ -51,7 +51,7 @@ def record_set() -> bytes:
 
 async def matching_offsets(run: TailContext) -> list[int]:
     """Scan as a reader does and return the matching offsets."""
-    from ktui._adapters.client.batches.record_batch import parse_batches
+    from ktui.adapters.client.batches.record_batch import parse_batches
 
     data = record_set()
     for found in scan(ScanJob("t", 0, data, parse_batches(data, 0, len(data)), 0, None, None), run):

@@ -7,15 +7,15 @@ from dataclasses import replace
 
 import pytest
 
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.parsing import safe_regex
-from ktui._adapters.records.filters.parser import parse_filter
-from ktui._adapters.records.reading.partition_cursor import PartitionCursor
-from ktui._adapters.records.reading.start import LiveTail
-from ktui._adapters.records.record import Record, TimestampType
-from ktui._adapters.records.tail_snapshot import StopReason, TailSnapshot
-from ktui._adapters.records.tail_spec import TailSpec
-from ktui._adapters.records.tail_start import EARLIEST
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.parsing import safe_regex
+from ktui.adapters.records.filters.parser import parse_filter
+from ktui.adapters.records.reading.partition_cursor import PartitionCursor
+from ktui.adapters.records.reading.start import LiveTail
+from ktui.adapters.records.record import Record, TimestampType
+from ktui.adapters.records.tail_snapshot import StopReason, TailSnapshot
+from ktui.adapters.records.tail_spec import TailSpec
+from ktui.adapters.records.tail_start import EARLIEST
 from tests.adapters.records.reading.unconnected import Unconnected
 from tests.support.patience import PATIENCE_S
 

@@ -8,33 +8,33 @@ from pathlib import Path
 
 import pytest
 
-from ktui._adapters.client.batches.compiled_reader import has_schema_keys
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.common.data_formats import DataFormat
-from ktui._adapters.common.decoded_text import RecordPart
-from ktui._adapters.common.schema_file import SchemaFile
-from ktui._adapters.records.decoding.command_reader import CommandReader
-from ktui._adapters.records.filters.parser import parse_filter
-from ktui._adapters.records.matching.part_reader import PartReader
-from ktui._adapters.records.partitioning.learner import PartitionerLearner
-from ktui._adapters.records.partitioning.partitioners import partition_for_key
-from ktui._adapters.records.reading.context import TailContext
-from ktui._adapters.records.reading.record_buffer import RecordBuffer
-from ktui._adapters.records.reading.scan import scan
-from ktui._adapters.records.reading.start import make_filter_adapter, registry_for
-from ktui._adapters.records.reading.undecodable import (
+from ktui.adapters.client.batches.compiled_reader import has_schema_keys
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.data_formats import DataFormat
+from ktui.adapters.common.decoded_text import RecordPart
+from ktui.adapters.common.schema_file import SchemaFile
+from ktui.adapters.records.decoding.command_reader import CommandReader
+from ktui.adapters.records.filters.parser import parse_filter
+from ktui.adapters.records.matching.part_reader import PartReader
+from ktui.adapters.records.partitioning.learner import PartitionerLearner
+from ktui.adapters.records.partitioning.partitioners import partition_for_key
+from ktui.adapters.records.reading.context import TailContext
+from ktui.adapters.records.reading.record_buffer import RecordBuffer
+from ktui.adapters.records.reading.scan import scan
+from ktui.adapters.records.reading.start import make_filter_adapter, registry_for
+from ktui.adapters.records.reading.undecodable import (
     KEYS_AS_BYTES,
     NO_JSON,
     NO_REGISTRY,
     CachingJsonReader,
 )
-from ktui._adapters.records.record import Record, TimestampType
-from ktui._adapters.records.tail_spec import TailSpec
-from ktui._compat.wrappers.filter_decoders import KeyTextReader
+from ktui.adapters.records.record import Record, TimestampType
+from ktui.adapters.records.tail_spec import TailSpec
 from tests.adapters.records.decoding.avro_samples import avro, framed
 from tests.adapters.records.decoding.stub_registry import StubRegistry
 from tests.adapters.records.reading.batch_builders import SampleRecord, batch
 from tests.adapters.records.reading.scan_helpers import job
+from tests.support.leftovers.filter_decoders import KeyTextReader
 
 
 @pytest.fixture(scope="module")

@@ -8,10 +8,10 @@ from typing import Any
 
 import pytest
 
-from ktui._adapters.common.errors import ConnectionLostError
-from ktui._adapters.records.reading.start import start_tail
-from ktui._adapters.records.tail_spec import TailSpec
-from ktui._adapters.records.tail_start import LastRecords, Latest, Start
+from ktui.adapters.common.errors import ConnectionLostError
+from ktui.adapters.records.reading.start import start_tail
+from ktui.adapters.records.tail_spec import TailSpec
+from ktui.adapters.records.tail_start import LastRecords, Latest, Start
 from tests.support.clusters.log_cluster import LogCluster
 from tests.support.virtual_time import run_virtual
 

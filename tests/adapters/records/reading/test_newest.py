@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._adapters.common.errors import NoResponseError
-from ktui._adapters.records.reading.newest import (
+from ktui.adapters.common.errors import NoResponseError
+from ktui.adapters.records.reading.newest import (
     MAX_PREVIEW_PARTITIONS,
     PREVIEW_RECORDS,
     fetch_recent_records,

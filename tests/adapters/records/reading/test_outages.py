@@ -7,16 +7,16 @@ from collections.abc import Awaitable, Callable
 
 import pytest
 
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.records.reading.start import LiveTail, start_tail
-from ktui._adapters.records.search.start import start_search
-from ktui._adapters.records.tail_snapshot import StopReason
-from ktui._adapters.records.tail_spec import TailSpec
-from ktui._adapters.records.tail_start import EARLIEST
-from ktui._tui.cli.records.tail_json import summary_document
-from ktui._tui.cli.records.tail_notes import LiveNotes
-from ktui._tui.views.tail.lines import footnote_lines, state_remark
-from ktui._widgets.text.cells import plain
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.records.reading.start import LiveTail, start_tail
+from ktui.adapters.records.search.start import start_search
+from ktui.adapters.records.tail_snapshot import StopReason
+from ktui.adapters.records.tail_spec import TailSpec
+from ktui.adapters.records.tail_start import EARLIEST
+from ktui.tui.cli.records.tail_json import summary_document
+from ktui.tui.cli.records.tail_notes import LiveNotes
+from ktui.tui.views.tail.lines import footnote_lines, state_remark
+from ktui.widgets.text.cells import plain
 from tests.support.clusters.log_cluster import BROKERS, LogCluster
 from tests.support.virtual_time import run_virtual
 

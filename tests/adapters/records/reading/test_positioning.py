@@ -6,18 +6,18 @@ from typing import Any
 
 import pytest
 
-from ktui._adapters.client.protocol.error_codes import ErrorCode, error_for_code
-from ktui._adapters.records.reading.context import TailContext
-from ktui._adapters.records.reading.count_back import adjust_starts_for_gaps
-from ktui._adapters.records.reading.partition_cursor import PartitionCursor
-from ktui._adapters.records.reading.record_buffer import RecordBuffer
-from ktui._adapters.records.reading.start import create_topic_lookup
-from ktui._adapters.records.tail_snapshot import StopReason
-from ktui._adapters.records.tail_spec import TailSpec
-from ktui._adapters.records.tail_start import LastRecords, Since
-from ktui._compat.retired.records import assign_start_offsets
-from ktui._compat.wrappers.readers import completion_message
+from ktui.adapters.client.protocol.error_codes import ErrorCode, error_for_code
+from ktui.adapters.records.reading.context import TailContext
+from ktui.adapters.records.reading.count_back import adjust_starts_for_gaps
+from ktui.adapters.records.reading.partition_cursor import PartitionCursor
+from ktui.adapters.records.reading.record_buffer import RecordBuffer
+from ktui.adapters.records.reading.start import create_topic_lookup
+from ktui.adapters.records.tail_snapshot import StopReason
+from ktui.adapters.records.tail_spec import TailSpec
+from ktui.adapters.records.tail_start import LastRecords, Since
 from tests.support.clusters.log_cluster import LogCluster
+from tests.support.leftovers.readers import completion_message
+from tests.support.leftovers.records import assign_start_offsets
 
 
 class OldTopic:

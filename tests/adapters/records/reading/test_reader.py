@@ -5,29 +5,29 @@ from typing import Any
 
 import pytest
 
-from ktui._adapters.client.connections.lane import Lane
-from ktui._adapters.client.connections.link import VersionRange
-from ktui._adapters.client.connections.pool import BrokerPool
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.client.requests.fetch_wire import FetchedPartition, FetchResponse
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.errors import AuthorizationError, ConnectError, ConnectStep
-from ktui._adapters.parsing import safe_regex
-from ktui._adapters.parsing.json_fields import EvaluationPendingError
-from ktui._adapters.parsing.safe_regex import RegexTimeoutError
-from ktui._adapters.records.filters.conditions import InTimeRange
-from ktui._adapters.records.filters.filter import Filter
-from ktui._adapters.records.filters.parser import parse_filter
-from ktui._adapters.records.reading import reader as reader_module
-from ktui._adapters.records.reading.context import TailContext
-from ktui._adapters.records.reading.partition_cursor import PartitionCursor
-from ktui._adapters.records.reading.reader import BrokerReader
-from ktui._adapters.records.reading.record_buffer import RecordBuffer
-from ktui._adapters.records.reading.scan import ScanStep
-from ktui._adapters.records.reading.undecodable import NO_TIME
-from ktui._adapters.records.tail_snapshot import StopReason
-from ktui._adapters.records.tail_spec import TailSpec
-from ktui._adapters.records.tail_start import EARLIEST
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.connections.link import VersionRange
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.requests.fetch_wire import FetchedPartition, FetchResponse
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import AuthorizationError, ConnectError, ConnectStep
+from ktui.adapters.parsing import safe_regex
+from ktui.adapters.parsing.json_fields import EvaluationPendingError
+from ktui.adapters.parsing.safe_regex import RegexTimeoutError
+from ktui.adapters.records.filters.conditions import InTimeRange
+from ktui.adapters.records.filters.filter import Filter
+from ktui.adapters.records.filters.parser import parse_filter
+from ktui.adapters.records.reading import reader as reader_module
+from ktui.adapters.records.reading.context import TailContext
+from ktui.adapters.records.reading.partition_cursor import PartitionCursor
+from ktui.adapters.records.reading.reader import BrokerReader
+from ktui.adapters.records.reading.record_buffer import RecordBuffer
+from ktui.adapters.records.reading.scan import ScanStep
+from ktui.adapters.records.reading.undecodable import NO_TIME
+from ktui.adapters.records.tail_snapshot import StopReason
+from ktui.adapters.records.tail_spec import TailSpec
+from ktui.adapters.records.tail_start import EARLIEST
 from tests.adapters.records.reading.batch_builders import SampleRecord, batch, legacy
 from tests.support.patience import PATIENCE_S
 

@@ -4,11 +4,11 @@ import asyncio
 import random
 import tracemalloc
 
-from ktui._adapters.records.filters.parser import parse_filter
-from ktui._adapters.records.lazy_records import BatchOrigin, LazyRecords, MixedRecords, RecordsSize
-from ktui._adapters.records.reading.budget import BandwidthLimiter, ThroughputMeter
-from ktui._adapters.records.reading.record_buffer import RecordBuffer, RecordQueue
-from ktui._adapters.records.record import Record, TimestampType
+from ktui.adapters.records.filters.parser import parse_filter
+from ktui.adapters.records.lazy_records import BatchOrigin, LazyRecords, MixedRecords, RecordsSize
+from ktui.adapters.records.reading.budget import BandwidthLimiter, ThroughputMeter
+from ktui.adapters.records.reading.record_buffer import RecordBuffer, RecordQueue
+from ktui.adapters.records.record import Record, TimestampType
 from tests.support.patience import PATIENCE_S
 
 

@@ -5,11 +5,11 @@ from typing import Any
 
 import pytest
 
-from ktui._adapters.client.batches.aborted import AbortedTransactionFilter
-from ktui._adapters.records.filters.filter import MATCH_ALL, Filter
-from ktui._adapters.records.filters.parser import parse_filter
-from ktui._adapters.records.reading.scan import ScanJob, scan
-from ktui._adapters.records.record import Record, TimestampType
+from ktui.adapters.client.batches.aborted import AbortedTransactionFilter
+from ktui.adapters.records.filters.filter import MATCH_ALL, Filter
+from ktui.adapters.records.filters.parser import parse_filter
+from ktui.adapters.records.reading.scan import ScanJob, scan
+from ktui.adapters.records.record import Record, TimestampType
 from tests.adapters.records.reading.batch_builders import SampleRecord, batch, legacy, some_records
 from tests.adapters.records.reading.scan_helpers import Wanted, job, scanned
 

@@ -7,13 +7,13 @@ import time
 
 import pytest
 
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.records.account import GapKind
-from ktui._adapters.records.reading.start import start_tail
-from ktui._adapters.records.search.start import start_search
-from ktui._adapters.records.tail_snapshot import StopReason, TailState
-from ktui._adapters.records.tail_spec import TailSpec
-from ktui._adapters.records.tail_start import EARLIEST, LATEST, LastRecords, Since
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.records.account import GapKind
+from ktui.adapters.records.reading.start import start_tail
+from ktui.adapters.records.search.start import start_search
+from ktui.adapters.records.tail_snapshot import StopReason, TailState
+from ktui.adapters.records.tail_spec import TailSpec
+from ktui.adapters.records.tail_start import EARLIEST, LATEST, LastRecords, Since
 from tests.support.clusters.wired_cluster import WiredCluster
 from tests.support.virtual_time import run_virtual
 

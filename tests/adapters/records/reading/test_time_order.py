@@ -11,17 +11,17 @@ from typing import Any
 
 import pytest
 
-from ktui._adapters.records.lazy_records import LazyRecords
-from ktui._adapters.records.reading import time_order
-from ktui._adapters.records.reading.context import TailContext
-from ktui._adapters.records.reading.delivery import deliver_records, silent_partitions_message
-from ktui._adapters.records.reading.partition_cursor import SILENCE_TIMEOUT_S, PartitionCursor
-from ktui._adapters.records.reading.record_buffer import RecordBuffer, RecordQueue
-from ktui._adapters.records.reading.time_order import TimestampMerger
-from ktui._adapters.records.record import Record, TimestampType
-from ktui._adapters.records.tail_snapshot import StopReason
-from ktui._adapters.records.tail_spec import TailSpec
-from ktui._adapters.records.tail_start import EARLIEST
+from ktui.adapters.records.lazy_records import LazyRecords
+from ktui.adapters.records.reading import time_order
+from ktui.adapters.records.reading.context import TailContext
+from ktui.adapters.records.reading.delivery import deliver_records, silent_partitions_message
+from ktui.adapters.records.reading.partition_cursor import SILENCE_TIMEOUT_S, PartitionCursor
+from ktui.adapters.records.reading.record_buffer import RecordBuffer, RecordQueue
+from ktui.adapters.records.reading.time_order import TimestampMerger
+from ktui.adapters.records.record import Record, TimestampType
+from ktui.adapters.records.tail_snapshot import StopReason
+from ktui.adapters.records.tail_spec import TailSpec
+from ktui.adapters.records.tail_start import EARLIEST
 from tests.support.patience import PATIENCE_S
 
 

@@ -6,11 +6,11 @@ import asyncio
 
 import pytest
 
-from ktui._adapters.records.account import GapKind
-from ktui._adapters.records.reading.start import start_tail
-from ktui._adapters.records.tail_snapshot import StopReason
-from ktui._adapters.records.tail_spec import Isolation, TailSpec
-from ktui._adapters.records.tail_start import EARLIEST, LastRecords, Latest, Offset, Since, Start
+from ktui.adapters.records.account import GapKind
+from ktui.adapters.records.reading.start import start_tail
+from ktui.adapters.records.tail_snapshot import StopReason
+from ktui.adapters.records.tail_spec import Isolation, TailSpec
+from ktui.adapters.records.tail_start import EARLIEST, LastRecords, Latest, Offset, Since, Start
 from tests.support.clusters.log_cluster import NOW_MS, FakePartition, LogCluster
 from tests.support.virtual_time import run_virtual
 

@@ -8,15 +8,15 @@ from pathlib import Path
 
 import pytest
 
-from ktui._adapters.client.batches.compiled_reader import has_schema_values
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.common.schema_file import SchemaFile
-from ktui._adapters.records.filters.parser import parse_filter
-from ktui._adapters.records.reading.context import TailContext
-from ktui._adapters.records.reading.record_buffer import RecordBuffer
-from ktui._adapters.records.reading.scan import scan
-from ktui._adapters.records.reading.start import make_filter_adapter, registry_for
-from ktui._adapters.records.tail_spec import TailSpec
+from ktui.adapters.client.batches.compiled_reader import has_schema_values
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.schema_file import SchemaFile
+from ktui.adapters.records.filters.parser import parse_filter
+from ktui.adapters.records.reading.context import TailContext
+from ktui.adapters.records.reading.record_buffer import RecordBuffer
+from ktui.adapters.records.reading.scan import scan
+from ktui.adapters.records.reading.start import make_filter_adapter, registry_for
+from ktui.adapters.records.tail_spec import TailSpec
 from tests.adapters.records.decoding.avro_samples import avro, framed
 from tests.adapters.records.decoding.stub_registry import StubRegistry
 from tests.adapters.records.reading.batch_builders import SampleRecord, batch

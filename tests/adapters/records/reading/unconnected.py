@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from ktui._adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.connections.config import ConnectionConfig
 
 
 class Unconnected:

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from typing import Any
 
-from ktui._adapters.records.decoding.decoder import Decoder
-from ktui._adapters.records.decoding.registry_client import RegistryClient
-from ktui._adapters.records.decoding.schemas import SchemaRegistry
-from ktui._adapters.records.resend.draft import EditResult, ResendDraft
-from ktui._adapters.records.resend.loader import create_resend_draft
+from ktui.adapters.records.decoding.decoder import Decoder
+from ktui.adapters.records.decoding.registry_client import RegistryClient
+from ktui.adapters.records.decoding.schemas import SchemaRegistry
+from ktui.adapters.records.resend.draft import EditResult, ResendDraft
+from ktui.adapters.records.resend.loader import create_resend_draft
 from tests.adapters.records.decoding.stub_registry import StubRegistry
 from tests.support.records import record
 

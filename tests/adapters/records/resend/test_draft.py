@@ -9,10 +9,10 @@ from collections.abc import Iterator
 import fastavro
 import pytest
 
-from ktui._adapters.common.masking import MaskRule, Masks
-from ktui._adapters.records.decoding.decoder import Decoder
-from ktui._adapters.records.resend.loader import create_resend_draft
-from ktui._adapters.records.resend.parts import MAX_EDITABLE_BYTES, EditFormat
+from ktui.adapters.common.masking import MaskRule, Masks
+from ktui.adapters.records.decoding.decoder import Decoder
+from ktui.adapters.records.resend.loader import create_resend_draft
+from ktui.adapters.records.resend.parts import MAX_EDITABLE_BYTES, EditFormat
 from tests.adapters.records.decoding.avro_samples import CONTENT, ORDER, avro, framed
 from tests.adapters.records.decoding.stub_registry import StubRegistry
 from tests.adapters.records.resend.draft_helpers import changed, opened

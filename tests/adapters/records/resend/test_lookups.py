@@ -10,14 +10,14 @@ from typing import Any
 
 import pytest
 
-from ktui._adapters.common.errors import NoResponseError
-from ktui._adapters.records.reading.context import TailContext
-from ktui._adapters.records.reading.partition_cursor import PartitionCursor
-from ktui._adapters.records.reading.record_buffer import RecordQueue
-from ktui._adapters.records.record import Record
-from ktui._adapters.records.resend import lookups
-from ktui._adapters.records.tail_snapshot import StopReason
-from ktui._adapters.records.tail_spec import TailSpec
+from ktui.adapters.common.errors import NoResponseError
+from ktui.adapters.records.reading.context import TailContext
+from ktui.adapters.records.reading.partition_cursor import PartitionCursor
+from ktui.adapters.records.reading.record_buffer import RecordQueue
+from ktui.adapters.records.record import Record
+from ktui.adapters.records.resend import lookups
+from ktui.adapters.records.tail_snapshot import StopReason
+from ktui.adapters.records.tail_spec import TailSpec
 from tests.support.records import record
 
 CLUSTER: Any = None

@@ -8,18 +8,18 @@ from typing import Any
 
 import pytest
 
-from ktui._adapters.common.errors import AdapterError
-from ktui._adapters.records.filters.parser import parse_filter
-from ktui._adapters.records.lazy_records import LazyRecords
-from ktui._adapters.records.reading.context import TailContext
-from ktui._adapters.records.reading.delivery import deliver_records
-from ktui._adapters.records.reading.partition_cursor import PartitionCursor
-from ktui._adapters.records.reading.record_buffer import RecordBuffer
-from ktui._adapters.records.reading.start import make_filter_adapter
-from ktui._adapters.records.record import TimestampType
-from ktui._adapters.records.search.context import SearchContext
-from ktui._adapters.records.tail_snapshot import StopReason, TailProgress
-from ktui._adapters.records.tail_spec import TailSpec
+from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.records.filters.parser import parse_filter
+from ktui.adapters.records.lazy_records import LazyRecords
+from ktui.adapters.records.reading.context import TailContext
+from ktui.adapters.records.reading.delivery import deliver_records
+from ktui.adapters.records.reading.partition_cursor import PartitionCursor
+from ktui.adapters.records.reading.record_buffer import RecordBuffer
+from ktui.adapters.records.reading.start import make_filter_adapter
+from ktui.adapters.records.record import TimestampType
+from ktui.adapters.records.search.context import SearchContext
+from ktui.adapters.records.tail_snapshot import StopReason, TailProgress
+from ktui.adapters.records.tail_spec import TailSpec
 from tests.support.patience import PATIENCE_S
 from tests.support.records import record
 

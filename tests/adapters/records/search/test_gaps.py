@@ -7,13 +7,13 @@ from collections import defaultdict
 
 import pytest
 
-from ktui._adapters.records.filters.parser import parse_filter
-from ktui._adapters.records.partitioning.partitioners import partition_for_key
-from ktui._adapters.records.record import Record
-from ktui._adapters.records.search.start import open_search
-from ktui._adapters.records.tail_snapshot import TailSnapshot
-from ktui._adapters.records.tail_spec import TailSpec
-from ktui._adapters.records.tail_start import Earliest, Latest, Start
+from ktui.adapters.records.filters.parser import parse_filter
+from ktui.adapters.records.partitioning.partitioners import partition_for_key
+from ktui.adapters.records.record import Record
+from ktui.adapters.records.search.start import open_search
+from ktui.adapters.records.tail_snapshot import TailSnapshot
+from ktui.adapters.records.tail_spec import TailSpec
+from ktui.adapters.records.tail_start import Earliest, Latest, Start
 from tests.support.clusters.log_cluster import NOW_MS, LogCluster
 from tests.support.virtual_time import run_virtual
 

@@ -2,8 +2,8 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.records.search.topics import MAX_SEARCH_TOPICS, is_multi_topic, match_topics
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.records.search.topics import MAX_SEARCH_TOPICS, is_multi_topic, match_topics
 
 KNOWN = ("payments", "orders.eu", "orders", "_schemas", "__consumer_offsets")
 

@@ -4,9 +4,9 @@ import json
 
 import pytest
 
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.records.writing.lines import JsonLineParser, TextLineParser, parse_header
-from ktui._adapters.records.writing.new_records import NewRecord
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.records.writing.lines import JsonLineParser, TextLineParser, parse_header
+from ktui.adapters.records.writing.new_records import NewRecord
 
 
 def test_produce_uses_an_input_line_as_the_value_byte_for_byte() -> None:

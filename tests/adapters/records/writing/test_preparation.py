@@ -7,8 +7,8 @@ from zlib import crc32
 
 import pytest
 
-from ktui._adapters.records.writing.new_records import NewRecord
-from ktui._adapters.records.writing.preparation import RecordPreparer
+from ktui.adapters.records.writing.new_records import NewRecord
+from ktui.adapters.records.writing.preparation import RecordPreparer
 from tests.adapters.changes.fake_admin import FakeAdmin
 
 WEEK = {"retention.ms": "604800000", "cleanup.policy": "delete"}

@@ -5,8 +5,8 @@ import os
 import pytest
 from aiokafka.producer.message_accumulator import BatchBuilder
 
-from ktui._adapters.records.writing.new_records import NewRecord
-from ktui._adapters.records.writing.record_sizes import RecordTooLargeError, batch_size, record_size_limit
+from ktui.adapters.records.writing.new_records import NewRecord
+from ktui.adapters.records.writing.record_sizes import RecordTooLargeError, batch_size, record_size_limit
 
 
 @pytest.mark.parametrize("length", [0, 1, 62, 63, 64, 8_180, 8_191, 8_192, 1_048_576])

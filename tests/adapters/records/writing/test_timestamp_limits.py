@@ -2,7 +2,7 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._adapters.records.writing.timestamp_limits import TimestampLimits
+from ktui.adapters.records.writing.timestamp_limits import TimestampLimits
 
 NOW = 1_000_000
 UNLIMITED = str(2**63 - 1)

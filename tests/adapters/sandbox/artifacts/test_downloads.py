@@ -14,14 +14,14 @@ from pathlib import Path
 
 import pytest
 
-from ktui._adapters.sandbox import locked_jars
-from ktui._adapters.sandbox.artifacts import downloads as jars
-from ktui._adapters.sandbox.connect.worker_properties import RELEASE as CONNECT_RELEASE
-from ktui._adapters.sandbox.errors import MissingExtraError, SandboxError
-from ktui._adapters.sandbox.locked_jars import LockedJar, release_name
-from ktui._adapters.sandbox.locked_jars import locked_jars as jars_of
-from ktui._adapters.sandbox.metrics_agents import AGENT_RELEASES
-from ktui._adapters.sandbox.releases import VERSIONS
+from ktui.adapters.sandbox import locked_jars
+from ktui.adapters.sandbox.artifacts import downloads as jars
+from ktui.adapters.sandbox.connect.worker_properties import RELEASE as CONNECT_RELEASE
+from ktui.adapters.sandbox.errors import MissingExtraError, SandboxError
+from ktui.adapters.sandbox.locked_jars import LockedJar, release_name
+from ktui.adapters.sandbox.locked_jars import locked_jars as jars_of
+from ktui.adapters.sandbox.metrics_agents import AGENT_RELEASES
+from ktui.adapters.sandbox.releases import VERSIONS
 
 pytestmark = pytest.mark.filterwarnings("ignore::pytest.PytestUnraisableExceptionWarning")
 

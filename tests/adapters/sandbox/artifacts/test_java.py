@@ -7,8 +7,8 @@ from pathlib import Path
 
 import pytest
 
-from ktui._adapters.sandbox.artifacts.java import find_java
-from ktui._adapters.sandbox.errors import MissingExtraError
+from ktui.adapters.sandbox.artifacts.java import find_java
+from ktui.adapters.sandbox.errors import MissingExtraError
 
 
 def fake_java(directory: Path, version: str) -> Path:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from ktui._adapters.sandbox.nodes.log_excerpts import error_excerpt, log_size, read_log_tail
+from ktui.adapters.sandbox.nodes.log_excerpts import error_excerpt, log_size, read_log_tail
 
 LOG = """\
 INFO starting

@@ -8,9 +8,9 @@ from types import SimpleNamespace
 
 import pytest
 
-from ktui._adapters.sandbox.errors import SandboxError
-from ktui._adapters.sandbox.nodes import ports
-from ktui._adapters.sandbox.state import STATE_FILE
+from ktui.adapters.sandbox.errors import SandboxError
+from ktui.adapters.sandbox.nodes import ports
+from ktui.adapters.sandbox.state import STATE_FILE
 
 
 def sandbox_directory(parent: Path, name: str) -> Path:

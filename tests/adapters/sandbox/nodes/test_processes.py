@@ -12,9 +12,9 @@ from unittest.mock import Mock
 
 import pytest
 
-from ktui._adapters.sandbox.nodes import processes
-from ktui._adapters.sandbox.nodes.processes import AFTER_MARKER, MARKER, ProcessState
-from ktui._adapters.sandbox.state import ProcessIdentity
+from ktui.adapters.sandbox.nodes import processes
+from ktui.adapters.sandbox.nodes.processes import AFTER_MARKER, MARKER, ProcessState
+from ktui.adapters.sandbox.state import ProcessIdentity
 from tests.support.patience import PROCESS_PATIENCE_S
 
 SLEEPER = "import sys, time; print('up', flush=True); time.sleep(600)"

@@ -10,7 +10,7 @@ from collections.abc import Iterator
 
 import pytest
 
-from ktui._adapters.sandbox.nodes.readiness import brokers_known_to, is_listening, is_zookeeper_ready
+from ktui.adapters.sandbox.nodes.readiness import brokers_known_to, is_listening, is_zookeeper_ready
 
 
 @contextlib.contextmanager

@@ -6,8 +6,8 @@ from unittest.mock import Mock
 
 import pytest
 
-from ktui._adapters.sandbox.errors import SandboxError
-from ktui._adapters.sandbox.security import scram
+from ktui.adapters.sandbox.errors import SandboxError
+from ktui.adapters.sandbox.security import scram
 
 ACCEPTED = bytes(9) + b"\x02" + b"\x04ann" + b"\x00\x00" + b"\x00\x00" + b"\x00"
 """The header, then one result: the user, no error code and no message."""

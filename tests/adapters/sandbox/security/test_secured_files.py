@@ -9,23 +9,23 @@ from pathlib import Path
 
 import pytest
 
-from ktui._adapters.authentication.certificate_validity import client_certificate_validity
-from ktui._adapters.authentication.client_properties import read_security
-from ktui._adapters.authentication.security import OAuthLogin, PasswordLogin, TlsSettings
-from ktui._adapters.authentication.tls import create_ssl_context
-from ktui._adapters.common.secret import Secret
-from ktui._adapters.sandbox.errors import SandboxError
-from ktui._adapters.sandbox.layout import new_state, ports_needed
-from ktui._adapters.sandbox.listeners import ADMIN, DIRECTORY, GUEST, LISTENERS
-from ktui._adapters.sandbox.properties import server_properties
-from ktui._adapters.sandbox.security import authority
-from ktui._adapters.sandbox.security.secured_files import (
+from ktui.adapters.authentication.certificate_validity import client_certificate_validity
+from ktui.adapters.authentication.client_properties import read_security
+from ktui.adapters.authentication.security import OAuthLogin, PasswordLogin, TlsSettings
+from ktui.adapters.authentication.tls import create_ssl_context
+from ktui.adapters.common.secret import Secret
+from ktui.adapters.sandbox.errors import SandboxError
+from ktui.adapters.sandbox.layout import new_state, ports_needed
+from ktui.adapters.sandbox.listeners import ADMIN, DIRECTORY, GUEST, LISTENERS
+from ktui.adapters.sandbox.properties import server_properties
+from ktui.adapters.sandbox.security import authority
+from ktui.adapters.sandbox.security.secured_files import (
     connection_methods,
     ensure_security_files,
     read_passwords,
 )
-from ktui._adapters.sandbox.spec import SandboxMode, SandboxSecurity, SandboxSpec
-from ktui._adapters.sandbox.state import SandboxState, load_state, save_state
+from ktui.adapters.sandbox.spec import SandboxMode, SandboxSecurity, SandboxSpec
+from ktui.adapters.sandbox.state import SandboxState, load_state, save_state
 
 
 def state_of(directory: Path, mode: SandboxMode = SandboxMode.KRAFT) -> SandboxState:

@@ -5,17 +5,17 @@ from __future__ import annotations
 import struct
 from contextlib import asynccontextmanager
 
-from ktui._adapters.client.connections.blocking.policy import (
+from ktui.adapters.client.connections.blocking.policy import (
     Purpose,
     Role,
     sending_as,
 )
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.client.connections.lane import Lane
-from ktui._adapters.client.requests.topic_settings import fetch_topic_settings
-from ktui._adapters.live.broker_lookup import create_broker_lookup
-from ktui._adapters.zookeeper.connection import attempts, srvr
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.requests.topic_settings import fetch_topic_settings
+from ktui.adapters.live.broker_lookup import create_broker_lookup
+from ktui.adapters.zookeeper.connection import attempts, srvr
 from tests.adapters.client.connections.blocking.zookeeper_brokers import text
 from tests.support.patience import PROCESS_PATIENCE_S
 

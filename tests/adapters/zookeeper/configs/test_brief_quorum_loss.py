@@ -6,10 +6,10 @@ from types import SimpleNamespace
 
 import pytest
 
-from ktui._adapters.changes.reassignments.batched.runner import _is_permanent
-from ktui._adapters.changes.reassignments.throttle import describe_throttled_replicas
-from ktui._adapters.client.client import KafkaClient
-from ktui._adapters.client.connections.blocking.policy import DeniedByPolicyError, Purpose, Role, sending_as
+from ktui.adapters.changes.reassignments.batched.runner import _is_permanent
+from ktui.adapters.changes.reassignments.throttle import describe_throttled_replicas
+from ktui.adapters.client.client import KafkaClient
+from ktui.adapters.client.connections.blocking.policy import DeniedByPolicyError, Purpose, Role, sending_as
 from tests.adapters.zookeeper.configs.lab import inject
 from tests.support.patience import PROCESS_PATIENCE_S
 

@@ -8,22 +8,22 @@ from unittest.mock import Mock
 
 import pytest
 
-from ktui._adapters.client.client import KafkaClient
-from ktui._adapters.client.connections.blocking.policy import (
+from ktui.adapters.client.client import KafkaClient
+from ktui.adapters.client.connections.blocking.policy import (
     DeniedByPolicyError,
     Purpose,
     Reach,
     Role,
     sending_as,
 )
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.connections.lane import Lane
-from ktui._adapters.client.requests.config_values import ConfigSource, ConfigValue
-from ktui._adapters.safe_to_stop.probes import StopProbes
-from ktui._adapters.zookeeper.configs import access, reader
-from ktui._adapters.zookeeper.configs.discovery import discovered_ensemble
-from ktui._adapters.zookeeper.configs.stored import StoredDocument
-from ktui._adapters.zookeeper.connection.wire import GET_CHILDREN
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.requests.config_values import ConfigSource, ConfigValue
+from ktui.adapters.safe_to_stop.probes import StopProbes
+from ktui.adapters.zookeeper.configs import access, reader
+from ktui.adapters.zookeeper.configs.discovery import discovered_ensemble
+from ktui.adapters.zookeeper.configs.stored import StoredDocument
+from ktui.adapters.zookeeper.connection.wire import GET_CHILDREN
 from tests.adapters.client.connections.blocking.guard_helpers import CLUSTER_ID
 from tests.adapters.zookeeper.configs.lab import (
     FROM_BROKER,

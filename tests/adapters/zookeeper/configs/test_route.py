@@ -8,20 +8,20 @@ from unittest.mock import Mock
 
 import pytest
 
-from ktui._adapters.client.client import KafkaClient
-from ktui._adapters.client.connections.blocking.persistence import has_persistent_state
-from ktui._adapters.client.connections.blocking.policy import (
+from ktui.adapters.client.client import KafkaClient
+from ktui.adapters.client.connections.blocking.persistence import has_persistent_state
+from ktui.adapters.client.connections.blocking.policy import (
     Purpose,
     Reach,
     Role,
     sending_as,
 )
-from ktui._adapters.tunnels.tunnel import Tunnel
-from ktui._adapters.zookeeper.configs import access, reader, route
-from ktui._adapters.zookeeper.configs.stored import StoredDocument
-from ktui._adapters.zookeeper.connection import srvr as srvr_module
-from ktui._adapters.zookeeper.source import ZooKeeperSource
-from ktui._tui.cli.cluster.doctor_ensemble import discovered_ensemble_lines
+from ktui.adapters.tunnels.tunnel import Tunnel
+from ktui.adapters.zookeeper.configs import access, reader, route
+from ktui.adapters.zookeeper.configs.stored import StoredDocument
+from ktui.adapters.zookeeper.connection import srvr as srvr_module
+from ktui.adapters.zookeeper.source import ZooKeeperSource
+from ktui.tui.cli.cluster.doctor_ensemble import discovered_ensemble_lines
 from tests.adapters.client.connections.blocking.guard_helpers import CLUSTER_ID
 from tests.adapters.zookeeper.configs.lab import (
     FROM_BROKER,
@@ -147,7 +147,7 @@ async def test_sasl_is_tried_once_in_ten_minutes_on_all_routes(lab, status, monk
 @pytest.mark.real_time
 async def test_given_ensemble_that_requires_sasl_is_not_retried_as_an_outage(lab, monkeypatch):
     inject("sasl", lab, monkeypatch)
-    monkeypatch.setattr("ktui._adapters.zookeeper.source.RETRY_INTERVAL_S", 0)
+    monkeypatch.setattr("ktui.adapters.zookeeper.source.RETRY_INTERVAL_S", 0)
     source = ZooKeeperSource(lab.zookeeper.ensemble)
     running = asyncio.create_task(source.run(lambda events: None))
     async with asyncio.timeout(PROCESS_PATIENCE_S):

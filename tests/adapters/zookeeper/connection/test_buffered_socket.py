@@ -4,7 +4,7 @@ import socket
 
 import pytest
 
-from ktui._adapters.zookeeper.connection.buffered_socket import (
+from ktui.adapters.zookeeper.connection.buffered_socket import (
     MAX_FRAMES_PER_POLL,
     BufferedSocket,
     SocketSelector,

@@ -2,9 +2,9 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.zookeeper.connection.ensemble import Ensemble, parse_ensemble
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.zookeeper.connection.ensemble import Ensemble, parse_ensemble
 
 ZK1 = Address("zk1", 2181)
 

@@ -12,7 +12,7 @@ from kazoo.exceptions import (
     UnimplementedError,
 )
 
-from ktui._adapters.common.errors import (
+from ktui.adapters.common.errors import (
     AdapterError,
     AuthorizationError,
     NoResponseError,
@@ -20,7 +20,7 @@ from ktui._adapters.common.errors import (
     ProtocolError,
     RequestError,
 )
-from ktui._adapters.zookeeper.connection.errors import translate_zookeeper_error
+from ktui.adapters.zookeeper.connection.errors import translate_zookeeper_error
 
 
 @pytest.mark.parametrize(

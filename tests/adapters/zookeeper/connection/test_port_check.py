@@ -8,14 +8,14 @@ from contextlib import suppress
 
 import pytest
 
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.tunnels.command import CommandTunnel
-from ktui._adapters.zookeeper.configs.discovery import probe_tls_ports
-from ktui._adapters.zookeeper.configs.route import Cause
-from ktui._adapters.zookeeper.connection import port_check
-from ktui._adapters.zookeeper.connection.ensemble import parse_ensemble
-from ktui._adapters.zookeeper.connection.port_check import check_port
-from ktui._adapters.zookeeper.connection.zk_config import ZkConfig
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.tunnels.command import CommandTunnel
+from ktui.adapters.zookeeper.configs.discovery import probe_tls_ports
+from ktui.adapters.zookeeper.configs.route import Cause
+from ktui.adapters.zookeeper.connection import port_check
+from ktui.adapters.zookeeper.connection.ensemble import parse_ensemble
+from ktui.adapters.zookeeper.connection.port_check import check_port
+from ktui.adapters.zookeeper.connection.zk_config import ZkConfig
 from tests.support.network.non_kafka_servers import closed_port
 from tests.support.patience import PROCESS_PATIENCE_S
 

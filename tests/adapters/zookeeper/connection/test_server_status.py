@@ -4,10 +4,10 @@ import asyncio
 
 import pytest
 
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.zookeeper.connection.ensemble import Ensemble
-from ktui._adapters.zookeeper.connection.server_status import read_server_statuses
-from ktui._adapters.zookeeper.connection.zk_config import ZkConfig
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.zookeeper.connection.ensemble import Ensemble
+from ktui.adapters.zookeeper.connection.server_status import read_server_statuses
+from ktui.adapters.zookeeper.connection.zk_config import ZkConfig
 
 
 @pytest.mark.parametrize(

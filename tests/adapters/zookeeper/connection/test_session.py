@@ -8,17 +8,17 @@ from pathlib import Path
 import pytest
 from kazoo.protocol.serialization import Create, Delete, SetData
 
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.errors import AuthorizationError, ConnectError, ConnectStep, NoResponseError
-from ktui._adapters.common.secret import Secret
-from ktui._adapters.zookeeper.cluster_lookup import look_up_cluster
-from ktui._adapters.zookeeper.connection import session as session_module
-from ktui._adapters.zookeeper.connection.ensemble import Ensemble, parse_ensemble
-from ktui._adapters.zookeeper.connection.protocol import SessionState
-from ktui._adapters.zookeeper.connection.reads import ZNodeReader
-from ktui._adapters.zookeeper.connection.session import KazooSession
-from ktui._adapters.zookeeper.connection.wire import MULTI_READ, NO_AUTH, NO_NODE, decode_nodes
-from ktui._adapters.zookeeper.connection.zk_config import NO_ZK_CONFIG, ZkConfig
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import AuthorizationError, ConnectError, ConnectStep, NoResponseError
+from ktui.adapters.common.secret import Secret
+from ktui.adapters.zookeeper.cluster_lookup import look_up_cluster
+from ktui.adapters.zookeeper.connection import session as session_module
+from ktui.adapters.zookeeper.connection.ensemble import Ensemble, parse_ensemble
+from ktui.adapters.zookeeper.connection.protocol import SessionState
+from ktui.adapters.zookeeper.connection.reads import ZNodeReader
+from ktui.adapters.zookeeper.connection.session import KazooSession
+from ktui.adapters.zookeeper.connection.wire import MULTI_READ, NO_AUTH, NO_NODE, decode_nodes
+from ktui.adapters.zookeeper.connection.zk_config import NO_ZK_CONFIG, ZkConfig
 from tests.adapters.zookeeper.server import FakeServer
 from tests.adapters.zookeeper.tree import Tree
 from tests.support.network.non_kafka_servers import closed_port

@@ -2,8 +2,8 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._adapters.common.errors import ProtocolError
-from ktui._adapters.zookeeper.connection.wire import (
+from ktui.adapters.common.errors import ProtocolError
+from ktui.adapters.zookeeper.connection.wire import (
     NO_AUTH,
     NO_NODE,
     AddWatch,

@@ -4,12 +4,12 @@ from pathlib import Path
 
 import pytest
 
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.common.secret import Secret
-from ktui._adapters.zookeeper.connection import zk_sasl
-from ktui._adapters.zookeeper.connection.zk_config import NO_ZK_CONFIG, ZkTls, read_zk_config
-from ktui._adapters.zookeeper.connection.zk_sasl import ZkSasl
-from ktui._compat.retired.zookeeper import parse_zk_config
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.common.secret import Secret
+from ktui.adapters.zookeeper.connection import zk_sasl
+from ktui.adapters.zookeeper.connection.zk_config import NO_ZK_CONFIG, ZkTls, read_zk_config
+from ktui.adapters.zookeeper.connection.zk_sasl import ZkSasl
+from tests.support.leftovers.zookeeper import parse_zk_config
 
 PKCS12 = Path(__file__).parents[3] / "support" / "certificates" / "client.p12"
 

@@ -5,13 +5,13 @@ from collections.abc import Sequence
 
 import pytest
 
-from ktui._adapters.cluster.partitions import NO_LEADER, NOT_LOADED
-from ktui._adapters.cluster.replica_sets import EMPTY_REPLICA_SET, lookup_replicas
-from ktui._adapters.common.errors import ProtocolError
-from ktui._adapters.zookeeper.connection.wire import NO_AUTH, NO_NODE, ZNode
-from ktui._adapters.zookeeper.decode import UnreadableNodeError
-from ktui._adapters.zookeeper.topics import partition_states
-from ktui._adapters.zookeeper.topics.partition_states import (
+from ktui.adapters.cluster.partitions import NO_LEADER, NOT_LOADED
+from ktui.adapters.cluster.replica_sets import EMPTY_REPLICA_SET, lookup_replicas
+from ktui.adapters.common.errors import ProtocolError
+from ktui.adapters.zookeeper.connection.wire import NO_AUTH, NO_NODE, ZNode
+from ktui.adapters.zookeeper.decode import UnreadableNodeError
+from ktui.adapters.zookeeper.topics import partition_states
+from ktui.adapters.zookeeper.topics.partition_states import (
     PartitionStateColumns,
     decode_partition_states,
     parse_partition_state,

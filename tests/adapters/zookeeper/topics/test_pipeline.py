@@ -2,9 +2,9 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from ktui._adapters.zookeeper.connection.ensemble import Ensemble
-from ktui._adapters.zookeeper.topics.pipeline import MAX_IN_FLIGHT, ReadPipeline
-from ktui._adapters.zookeeper.topics.topic_records import KnownTopic, NodesRequest, TopicSpan
+from ktui.adapters.zookeeper.connection.ensemble import Ensemble
+from ktui.adapters.zookeeper.topics.pipeline import MAX_IN_FLIGHT, ReadPipeline
+from ktui.adapters.zookeeper.topics.topic_records import KnownTopic, NodesRequest, TopicSpan
 from tests.adapters.zookeeper.tree import FakeSession, Tree
 
 

@@ -2,9 +2,9 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._adapters.cluster.replica_sets import lookup_replicas
-from ktui._adapters.zookeeper.decode import UnreadableNodeError
-from ktui._adapters.zookeeper.topics.topic_nodes import parse_topic_node
+from ktui.adapters.cluster.replica_sets import lookup_replicas
+from ktui.adapters.zookeeper.decode import UnreadableNodeError
+from ktui.adapters.zookeeper.topics.topic_nodes import parse_topic_node
 
 V1 = b'{"version":1,"partitions":{"1":[2,3],"0":[1,2]}}'
 V2 = (

@@ -5,11 +5,11 @@ from collections.abc import Sequence
 
 import pytest
 
-from ktui._adapters.cluster.events import TopicState
-from ktui._adapters.cluster.partitions import NOT_LOADED, Partition, partition_at, partitions
-from ktui._adapters.common.errors import ProtocolError
-from ktui._adapters.zookeeper.connection.wire import NO_AUTH, NO_NODE, ZNode
-from ktui._adapters.zookeeper.topics.topic_store import (
+from ktui.adapters.cluster.events import TopicState
+from ktui.adapters.cluster.partitions import NOT_LOADED, Partition, partition_at, partitions
+from ktui.adapters.common.errors import ProtocolError
+from ktui.adapters.zookeeper.connection.wire import NO_AUTH, NO_NODE, ZNode
+from ktui.adapters.zookeeper.topics.topic_store import (
     NODES_PER_REQUEST,
     NodesRequest,
     ReadOutcome,
@@ -75,7 +75,7 @@ def test_zookeeper_topic_store_does_not_decode_an_unchanged_response(
 ) -> None:
     request = only(list(store.all_requests()))
     monkeypatch.setattr(
-        "ktui._adapters.zookeeper.topics.topic_store.decode_partition_states",
+        "ktui.adapters.zookeeper.topics.topic_store.decode_partition_states",
         lambda *response: pytest.fail("decoded"),
     )
     response = multi_read_response([topic([[1, 2], [2, 1]]), state(1, [1, 2]), state(2, [2, 1])])

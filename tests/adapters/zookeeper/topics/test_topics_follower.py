@@ -2,7 +2,7 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._adapters.zookeeper.topics.topics_follower import ChangedTopics
+from ktui.adapters.zookeeper.topics.topics_follower import ChangedTopics
 
 STATE = "/brokers/topics/{}/partitions/{}/state"
 

@@ -17,13 +17,6 @@ from tests.benchmarks.counted.inside.lockstep import Lockstep
 exit_process = os._exit
 
 
-def _adapters():
-    """Return the name under which this version imports the package. The other name would load more code."""
-    return (
-        "ktui._adapters" if "ktui._adapters" in sys.modules or "ktui._tui" in sys.modules else "ktui.adapters"
-    )
-
-
 class Probe:
     def __init__(self, channel):
         self._channel = channel
@@ -73,7 +66,7 @@ class Probe:
             if profiler:
                 self._longest.observe(asyncio.Handle, profiler)
             # On virtual time, computing would never end a combined step.
-            import_module(f"{_adapters()}.common.steps").monotonic = meter.cpu_seconds
+            import_module("ktui.adapters.common.steps").monotonic = meter.cpu_seconds
             create(selector)
 
         selectors.DefaultSelector.__init__ = create_first
@@ -94,7 +87,6 @@ class Probe:
 
     @meter.uncounted
     def prepare(self, name, *arguments):
-        import_module(f"{__package__}.internal_names").provide()
         self._workload = getattr(import_module(f"{__package__}.workloads"), name)(*arguments)
         next(self._workload)
         gc.collect()

@@ -10,12 +10,12 @@ from unittest.mock import AsyncMock
 
 import pytest
 
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.cluster.model import Quorum, QuorumReplica
-from ktui._tui.cli.brokers import listing
-from ktui._tui.cli.brokers.listing import describe_brokers, list_brokers
-from ktui._tui.cli.cluster.status import _run_status
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.cluster.model import Quorum, QuorumReplica
+from ktui.tui.cli.brokers import listing
+from ktui.tui.cli.brokers.listing import describe_brokers, list_brokers
+from ktui.tui.cli.cluster.status import _run_status
 from tests.support.clusters import foreign
 
 

@@ -11,15 +11,15 @@ from typing import Any
 
 import pytest
 
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.cluster.model import (
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.cluster.model import (
     HIDDEN_TOPICS,
     NO_TOPICS_RETURNED,
     BrokerState,
     ClusterSnapshot,
     ReadFailure,
 )
-from ktui._adapters.common.errors import (
+from ktui.adapters.common.errors import (
     AdapterError,
     AllAddressesFailedError,
     AuthenticationError,
@@ -29,8 +29,8 @@ from ktui._adapters.common.errors import (
     ConnectStep,
     NoResponseError,
 )
-from ktui._adapters.safe_to_stop import stop_check
-from ktui._tui.cli.brokers import safe_to_stop as command
+from ktui.adapters.safe_to_stop import stop_check
+from ktui.tui.cli.brokers import safe_to_stop as command
 from tests.adapters.client.requests.metadata.responses import P, T
 from tests.adapters.safe_to_stop.fake_brokers import FakeBrokers
 from tests.tui.builders import NOW, SETTINGS, broker, kraft, partition, topic

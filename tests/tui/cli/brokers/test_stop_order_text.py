@@ -7,8 +7,8 @@ from unittest.mock import Mock
 
 import pytest
 
-from ktui._adapters.safe_to_stop.model import NodeRole, Precondition, StopVerdict
-from ktui._tui.cli.brokers import safe_to_stop_text
+from ktui.adapters.safe_to_stop.model import NodeRole, Precondition, StopVerdict
+from ktui.tui.cli.brokers import safe_to_stop_text
 
 
 @pytest.mark.parametrize("role", NodeRole)

@@ -6,10 +6,10 @@ from pathlib import Path
 
 import pytest
 
-from ktui._adapters.changes.executor import ChangeExecutor, ChangePaths
-from ktui._adapters.changes.waiting import WaitPolicy
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._tui.cli.root import command_line
+from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
+from ktui.adapters.changes.waiting import WaitPolicy
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.tui.cli.root import command_line
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.support.network.non_kafka_servers import closed_port
 

@@ -5,10 +5,10 @@ from __future__ import annotations
 import click
 import pytest
 
-from ktui._adapters.changes.registry import OPERATIONS_BY_NAME
-from ktui._adapters.common.errors import ConfigError
-from ktui._tui.cli.changes.change_command import ChangeCommand, parse_field_values
-from ktui._tui.cli.groups.commands import group
+from ktui.adapters.changes.registry import OPERATIONS_BY_NAME
+from ktui.adapters.common.errors import ConfigError
+from ktui.tui.cli.changes.change_command import ChangeCommand, parse_field_values
+from ktui.tui.cli.groups.commands import group
 
 WITH_FIELDS = [operation.name for operation in OPERATIONS_BY_NAME.values() if operation.fields]
 

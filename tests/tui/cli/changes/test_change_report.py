@@ -14,12 +14,12 @@ from unittest.mock import AsyncMock
 
 import pytest
 
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.client.requests.change_result import ChangeResult
-from ktui._adapters.cluster.compatible import KAFKA_COMPATIBLE
-from ktui._adapters.cluster.model import Mode
-from ktui._adapters.common.errors import ConnectionLostError
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.requests.change_result import ChangeResult
+from ktui.adapters.cluster.compatible import KAFKA_COMPATIBLE
+from ktui.adapters.cluster.model import Mode
+from ktui.adapters.common.errors import ConnectionLostError
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.in_memory_cluster import InMemoryCluster
 from tests.adapters.changes.in_memory_groups import with_groups
@@ -40,8 +40,8 @@ def admin(monkeypatch, tmp_path) -> FakeAdmin:
         )
 
     for name in ("changes.run_change", "topics.changing", "groups.changing"):
-        monkeypatch.setattr(f"ktui._tui.cli.{name}.open_cluster", open_cluster)
-    monkeypatch.setattr("ktui._tui.cli.exits.exit_process", sys.exit)
+        monkeypatch.setattr(f"ktui.tui.cli.{name}.open_cluster", open_cluster)
+    monkeypatch.setattr("ktui.tui.cli.exits.exit_process", sys.exit)
     return admin
 
 
@@ -174,7 +174,7 @@ def test_typed_timeout_limits_the_wait_for_a_quota(report, admin, option, waits)
 
 @pytest.mark.parametrize("option", ["--confirm orders", "--dry-run"])
 def test_deletion_without_a_prompt_does_not_wait_for_every_replica(report, monkeypatch, option):
-    monkeypatch.setattr("ktui._adapters.changes.disputes.describe_on_all_brokers", thorough := AsyncMock())
+    monkeypatch.setattr("ktui.adapters.changes.disputes.describe_on_all_brokers", thorough := AsyncMock())
     assert (len(report(f"topic delete orders {option}").changes), thorough.called) == (1, False)
 
 

@@ -16,19 +16,19 @@ from unittest.mock import AsyncMock
 import click
 import pytest
 
-from ktui._adapters.changes.executor import ChangeExecutor, ChangePaths
-from ktui._adapters.changes.guard import GuardName
-from ktui._adapters.changes.operations import delete_topic
-from ktui._adapters.changes.registry import OPERATIONS_BY_NAME
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.common.errors import AdapterError, GuardError, WrongClusterError
-from ktui._tui.cli import options
-from ktui._tui.cli.changes.change_command import ChangeCommand
-from ktui._tui.cli.changes.run_change import execute_change
-from ktui._tui.cli.context_keys import TARGET
-from ktui._tui.cli.exits import exit_code_for
-from ktui._tui.cli.root import command_line
-from ktui._tui.cli.topics import changing
+from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
+from ktui.adapters.changes.guard import GuardName
+from ktui.adapters.changes.operations import delete_topic
+from ktui.adapters.changes.registry import OPERATIONS_BY_NAME
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.errors import AdapterError, GuardError, WrongClusterError
+from ktui.tui.cli import options
+from ktui.tui.cli.changes.change_command import ChangeCommand
+from ktui.tui.cli.changes.run_change import execute_change
+from ktui.tui.cli.context_keys import TARGET
+from ktui.tui.cli.exits import exit_code_for
+from ktui.tui.cli.root import command_line
+from ktui.tui.cli.topics import changing
 from tests.adapters.changes.examples import EXAMPLES
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.in_memory_groups import with_groups
@@ -133,9 +133,9 @@ def admin(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> FakeAdmin:
             sys.exit(exit_code_for(error))
 
     for name in ("changes.run_change", "topics.changing", "records.produce_runner"):
-        monkeypatch.setattr(import_module(f"ktui._tui.cli.{name}"), "open_cluster", open_cluster)
+        monkeypatch.setattr(import_module(f"ktui.tui.cli.{name}"), "open_cluster", open_cluster)
     for name in ("changes.change_command", "topics.changing", "groups.deleting", "records.produce"):
-        monkeypatch.setattr(import_module(f"ktui._tui.cli.{name}"), "run_command", run_command)
+        monkeypatch.setattr(import_module(f"ktui.tui.cli.{name}"), "run_command", run_command)
     return admin
 
 

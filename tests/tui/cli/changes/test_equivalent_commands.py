@@ -6,19 +6,19 @@ from pathlib import Path
 
 import pytest
 
-from ktui._adapters.changes.change import Change
-from ktui._adapters.changes.operations.abort_transaction import AbortTransaction
-from ktui._adapters.changes.operations.cancel_reassignment import CancelReassignment
-from ktui._adapters.changes.operations.delete_group_offsets import DeleteGroupOffsets
-from ktui._adapters.changes.operations.delete_quota import DeleteQuota
-from ktui._adapters.changes.operations.delete_records import DeleteRecords
-from ktui._adapters.changes.operations.delete_schema import DeleteSchema
-from ktui._adapters.changes.operations.delete_topics import DeleteTopics
-from ktui._adapters.changes.operations.delete_user import DeleteUser
-from ktui._adapters.changes.operations.elect_unclean import ElectUnclean
-from ktui._adapters.changes.registry import operation_for
-from ktui._adapters.changes.topic_spec import DeleteTopic
-from ktui._tui.cli.changes.change_command import parse_field_values
+from ktui.adapters.changes.change import Change
+from ktui.adapters.changes.operations.abort_transaction import AbortTransaction
+from ktui.adapters.changes.operations.cancel_reassignment import CancelReassignment
+from ktui.adapters.changes.operations.delete_group_offsets import DeleteGroupOffsets
+from ktui.adapters.changes.operations.delete_quota import DeleteQuota
+from ktui.adapters.changes.operations.delete_records import DeleteRecords
+from ktui.adapters.changes.operations.delete_schema import DeleteSchema
+from ktui.adapters.changes.operations.delete_topics import DeleteTopics
+from ktui.adapters.changes.operations.delete_user import DeleteUser
+from ktui.adapters.changes.operations.elect_unclean import ElectUnclean
+from ktui.adapters.changes.registry import operation_for
+from ktui.adapters.changes.topic_spec import DeleteTopic
+from ktui.tui.cli.changes.change_command import parse_field_values
 from tests.adapters.changes.examples import REGISTRY
 from tests.tui.cli.example_parser import parse
 

@@ -9,11 +9,11 @@ from typing import Any
 
 import pytest
 
-from ktui._adapters.changes.operation import Operation
-from ktui._adapters.changes.registry import OPERATIONS_BY_NAME
-from ktui._adapters.common.errors import WrongClusterError
-from ktui._adapters.live.oneshot import open_cluster
-from ktui._adapters.polling.topics import TopicsPoller
+from ktui.adapters.changes.operation import Operation
+from ktui.adapters.changes.registry import OPERATIONS_BY_NAME
+from ktui.adapters.common.errors import WrongClusterError
+from ktui.adapters.live.oneshot import open_cluster
+from ktui.adapters.polling.topics import TopicsPoller
 from tests.support.clusters.foreign import Foreign
 from tests.support.live import target
 from tests.support.patience import PATIENCE_S

@@ -14,11 +14,11 @@ from unittest.mock import AsyncMock
 
 import pytest
 
-from ktui._adapters.changes.change import CLUSTER_RESOURCE, SubjectKind
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.common.errors import AdapterError
-from ktui._tui.cli.exits import exit_code_for, print_error
-from ktui._tui.cli.partitions import unclean
+from ktui.adapters.changes.change import CLUSTER_RESOURCE, SubjectKind
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.errors import AdapterError
+from ktui.tui.cli.exits import exit_code_for, print_error
+from ktui.tui.cli.partitions import unclean
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.in_memory_incidents import with_offline_orders
 from tests.tui.cli.changes.change_runner import executor_for, run

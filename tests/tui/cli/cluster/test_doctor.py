@@ -8,17 +8,17 @@ from pathlib import Path
 
 import pytest
 
-from ktui._adapters.authentication.security import PLAINTEXT, Security, SecurityProtocol
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.client.protocol.acl_operation import AclOperation
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.errors import ConfigError, ConnectStep
-from ktui._adapters.common.masking import MaskRule
-from ktui._adapters.common.web_address import parse_web_address
-from ktui._adapters.live.diagnostics import ClusterPermissionsCheck, ConnectionCheck, check_connection
-from ktui._tui.cli.cluster import doctor
-from ktui._tui.cli.cluster.doctor_text import finding_lines, guard_lines
-from ktui._tui.profiles.redaction import redact_config
+from ktui.adapters.authentication.security import PLAINTEXT, Security, SecurityProtocol
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import ConfigError, ConnectStep
+from ktui.adapters.common.masking import MaskRule
+from ktui.adapters.common.web_address import parse_web_address
+from ktui.adapters.live.diagnostics import ClusterPermissionsCheck, ConnectionCheck, check_connection
+from ktui.tui.cli.cluster import doctor
+from ktui.tui.cli.cluster.doctor_text import finding_lines, guard_lines
+from ktui.tui.profiles.redaction import redact_config
 from tests.support.clusters.foreign import Foreign
 from tests.support.network.non_kafka_servers import closed_port
 from tests.tui.cli.cluster.status_runner import status as run_with_config
@@ -183,7 +183,7 @@ zookeeper = "h:1"
 
 
 def test_support_bundle_contains_the_doctor_output_and_redacted_settings(tmp_path: Path) -> None:
-    from ktui._tui.profiles.config import config_path
+    from ktui.tui.profiles.config import config_path
 
     config_path().parent.mkdir(parents=True)
     config_path().write_text(VALID_CONFIG)
@@ -226,8 +226,8 @@ def test_doctor_fails_for_an_unusable_client_file_even_without_an_address(tmp_pa
 
 
 def test_support_bundle_redacts_a_utf_16_config(tmp_path: Path) -> None:
-    from ktui._tui.cli.cluster.doctor import _write_bundle
-    from ktui._tui.profiles.config import config_path
+    from ktui.tui.cli.cluster.doctor import _write_bundle
+    from ktui.tui.profiles.config import config_path
 
     config_path().parent.mkdir(parents=True)
     for encoding in ("utf-16", "utf-16-le"):
@@ -258,7 +258,7 @@ def test_secret_redaction_is_not_quadratic_in_the_length_of_a_word() -> None:
 @pytest.mark.parametrize("scheme", ["", "https://"])
 @pytest.mark.parametrize("symbol", [*"-@/:,'=# \t", " /", "@ ", '@"', '\\" '])
 def test_no_file_of_the_support_bundle_contains_a_login(scheme, symbol, tmp_path, monkeypatch) -> None:
-    from ktui._tui.profiles.config import config_path
+    from ktui.tui.profiles.config import config_path
 
     line = '# "{}@host:1", http://other:2 for kafka/host@REALM\n'.format
     secret = line(f"{scheme}alice:hun{symbol}ter2")

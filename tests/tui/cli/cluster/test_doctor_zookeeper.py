@@ -2,11 +2,11 @@
 
 from unittest.mock import AsyncMock, Mock
 
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.zookeeper import cluster_lookup
-from ktui._adapters.zookeeper.connection import server_status
-from ktui._tui.cli.cluster.doctor import _check_zookeeper
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.zookeeper import cluster_lookup
+from ktui.adapters.zookeeper.connection import server_status
+from ktui.tui.cli.cluster.doctor import _check_zookeeper
 
 
 async def test_dead_server_gets_a_warning_but_one_that_forbids_srvr_does_not(monkeypatch):

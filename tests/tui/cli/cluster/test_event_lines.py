@@ -7,8 +7,8 @@ from collections.abc import Awaitable, Callable, Iterator
 
 import pytest
 
-from ktui._adapters.parsing.timestamps import iso_utc
-from ktui._tui.cli.cluster.event_lines import GroupedEventPrinter, JsonEventPrinter
+from ktui.adapters.parsing.timestamps import iso_utc
+from ktui.tui.cli.cluster.event_lines import GroupedEventPrinter, JsonEventPrinter
 from tests.adapters.cluster.clusters import partition
 from tests.adapters.timeline.scripted_cluster import START, ScriptedCluster, topic, without
 from tests.support.patience import PATIENCE_S

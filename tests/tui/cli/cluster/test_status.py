@@ -11,17 +11,17 @@ from unittest.mock import AsyncMock
 
 import pytest
 
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.cluster.model import NO_BROKER, NO_TOPICS_RETURNED, ClusterSnapshot, ReadFailure
-from ktui._adapters.common.errors import AdapterError, ConnectError, ConnectStep
-from ktui._tui.cli.cluster import status
-from ktui._tui.cli.cluster.status_check import health_exit_code
-from ktui._tui.cli.cluster.status_json import (
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.cluster.model import NO_BROKER, NO_TOPICS_RETURNED, ClusterSnapshot, ReadFailure
+from ktui.adapters.common.errors import AdapterError, ConnectError, ConnectStep
+from ktui.tui.cli.cluster import status
+from ktui.tui.cli.cluster.status_check import health_exit_code
+from ktui.tui.cli.cluster.status_json import (
     count_unhealthy_partitions,
     status_document,
     unhealthy_partitions,
 )
-from ktui._tui.cli.cluster.status_text import status_lines
+from ktui.tui.cli.cluster.status_text import status_lines
 from tests.support.calls import calls_of
 from tests.tui.builders import NOW, kraft, large, partition, small, topic, without_broker_2
 
@@ -102,8 +102,8 @@ def test_status_watch_prints_an_error_instead_of_stale_data_if_the_cluster_is_un
         with_reachability,
         with_reachability,
     )
-    monkeypatch.setattr("ktui._adapters.live.oneshot.open_cluster", open_cluster)
-    monkeypatch.setattr("ktui._adapters.polling.head_start.prefetch_metadata", skip_prefetch)
+    monkeypatch.setattr("ktui.adapters.live.oneshot.open_cluster", open_cluster)
+    monkeypatch.setattr("ktui.adapters.polling.head_start.prefetch_metadata", skip_prefetch)
     monkeypatch.setattr(status, "run_command", lambda work: asyncio.run(work()))
     with pytest.raises(asyncio.CancelledError):
         status.status.main(["-b", "one:9092", "--json", "--watch", "0.2"], standalone_mode=False)

@@ -11,9 +11,9 @@ from pathlib import Path
 import click
 import pytest
 
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.common.errors import ConfigError
-from ktui._tui.cli.root import command_line
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.common.errors import ConfigError
+from ktui.tui.cli.root import command_line
 from tests.support.clusters.compatible import mock_cluster
 from tests.support.clusters.foreign import MISSING, OPTIONAL, Foreign
 from tests.support.network.non_kafka_servers import black_hole, closed_port
@@ -148,7 +148,7 @@ def test_all_profiles_option_is_rejected_if_combined_with_via_or_if_no_profile_e
     words: tuple[str, ...], message: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("XDG_CONFIG_HOME", str(tmp_path))
-    monkeypatch.setattr("ktui._tui.cli.cluster.status_all.start_log", lambda *_: None)
+    monkeypatch.setattr("ktui.tui.cli.cluster.status_all.start_log", lambda *_: None)
     with pytest.raises((click.UsageError, ConfigError), match=message):
         command_line().main([*words, "--all-profiles"], standalone_mode=False)
 

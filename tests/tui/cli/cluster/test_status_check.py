@@ -6,18 +6,18 @@ from dataclasses import replace
 
 import pytest
 
-from ktui._adapters.cluster.model import (
+from ktui.adapters.cluster.model import (
     CLUSTER_MISMATCH,
     NO_BROKER,
     BrokerState,
     ClusterSnapshot,
     ReadFailure,
 )
-from ktui._adapters.groups.snapshot import EMPTY_GROUPS
-from ktui._adapters.live.problem_detector import ProblemDetector
-from ktui._adapters.problems.limits import ProblemLimits
-from ktui._tui.cli.cluster.status_check import StatusReport, health_exit_code
-from ktui._tui.cli.cluster.status_problems import problem_list_lines
+from ktui.adapters.groups.snapshot import EMPTY_GROUPS
+from ktui.adapters.live.problem_detector import ProblemDetector
+from ktui.adapters.problems.limits import ProblemLimits
+from ktui.tui.cli.cluster.status_check import StatusReport, health_exit_code
+from ktui.tui.cli.cluster.status_problems import problem_list_lines
 from tests.tui.builders import NOW, broker, kraft, partition, small, topic
 
 UP = (broker(1), broker(2), broker(3))

@@ -9,13 +9,13 @@ from unittest.mock import AsyncMock
 
 import pytest
 
-from ktui._adapters.groups import lag
-from ktui._adapters.groups.history.commit_patterns import CommitPatternReader, GroupCommitPatterns
-from ktui._adapters.groups.model import LagStatus, LastActive
-from ktui._adapters.groups.oneshot import GroupReader
-from ktui._adapters.live.problem_detector import ProblemDetector
-from ktui._adapters.problems.model import ProblemKind, Severity
-from ktui._tui.cli.cluster.status_groups import check_groups
+from ktui.adapters.groups import lag
+from ktui.adapters.groups.history.commit_patterns import CommitPatternReader, GroupCommitPatterns
+from ktui.adapters.groups.model import LagStatus, LastActive
+from ktui.adapters.groups.oneshot import GroupReader
+from ktui.adapters.live.problem_detector import ProblemDetector
+from ktui.adapters.problems.model import ProblemKind, Severity
+from ktui.tui.cli.cluster.status_groups import check_groups
 from tests.adapters.client.connections.scripted_link import response
 from tests.adapters.client.connections.stub import ReceivedRequest, running
 from tests.adapters.groups.coordinators import (

@@ -13,18 +13,18 @@ from unittest.mock import AsyncMock
 
 import pytest
 
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.cluster.model import ClusterSnapshot, DiskSizes, LogDirUsage, Mode, ReadFailure
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.groups.snapshot import EMPTY_GROUPS, GroupsSnapshot
-from ktui._adapters.live import oneshot
-from ktui._adapters.live.problem_detector import ProblemDetector
-from ktui._adapters.problems.model import SuggestedAction
-from ktui._adapters.problems.tracker import ProblemsSnapshot
-from ktui._tui.cli.cluster import status_groups
-from ktui._tui.cli.cluster.status import _print_report, _run_status, _unchecked_areas, status
-from ktui._tui.cli.cluster.status_groups import DEFAULT_OBSERVATION_S
-from ktui._tui.cli.cluster.status_problems import problem_list_lines
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.cluster.model import ClusterSnapshot, DiskSizes, LogDirUsage, Mode, ReadFailure
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.groups.snapshot import EMPTY_GROUPS, GroupsSnapshot
+from ktui.adapters.live import oneshot
+from ktui.adapters.live.problem_detector import ProblemDetector
+from ktui.adapters.problems.model import SuggestedAction
+from ktui.adapters.problems.tracker import ProblemsSnapshot
+from ktui.tui.cli.cluster import status_groups
+from ktui.tui.cli.cluster.status import _print_report, _run_status, _unchecked_areas, status
+from ktui.tui.cli.cluster.status_groups import DEFAULT_OBSERVATION_S
+from ktui.tui.cli.cluster.status_problems import problem_list_lines
 from tests.tui.builders import NOW, kraft, partition, small, topic, without_broker_2
 from tests.tui.cli.example_parser import parse
 

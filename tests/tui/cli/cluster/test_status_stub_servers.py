@@ -9,11 +9,11 @@ from typing import Any
 
 import pytest
 
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.common.errors import WrongClusterError
-from ktui._tui.cli.cluster.status import _run_status
-from ktui._tui.cli.exits import ExitCode
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.errors import WrongClusterError
+from ktui.tui.cli.cluster.status import _run_status
+from ktui.tui.cli.exits import ExitCode
 from tests.support.clusters.foreign import MISSING, Foreign, refusing
 from tests.support.network.non_kafka_servers import black_hole
 

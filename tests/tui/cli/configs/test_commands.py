@@ -8,14 +8,14 @@ from types import SimpleNamespace
 import pytest
 from click.testing import CliRunner
 
-from ktui._adapters.changes.change import Change
-from ktui._adapters.changes.operations.alter_config import AlterConfig
-from ktui._adapters.changes.operations.alter_configs import AlterConfigs
-from ktui._adapters.changes.topics.configs import ConfigOwner
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._tui.cli.changes import change_command, run_change
-from ktui._tui.cli.configs import commands
-from ktui._tui.cli.configs import reading as config_reading
+from ktui.adapters.changes.change import Change
+from ktui.adapters.changes.operations.alter_config import AlterConfig
+from ktui.adapters.changes.operations.alter_configs import AlterConfigs
+from ktui.adapters.changes.topics.configs import ConfigOwner
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.tui.cli.changes import change_command, run_change
+from ktui.tui.cli.configs import commands
+from ktui.tui.cli.configs import reading as config_reading
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.in_memory_cluster import InMemoryCluster, with_orders
 from tests.support.clusters.foreign import Foreign

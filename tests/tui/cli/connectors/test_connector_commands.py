@@ -11,8 +11,8 @@ from pathlib import Path
 
 import pytest
 
-from ktui._adapters.groups.model import GroupDetail, GroupPartition
-from ktui._tui.cli.connectors.reading import lag_texts
+from ktui.adapters.groups.model import GroupDetail, GroupPartition
+from ktui.tui.cli.connectors.reading import lag_texts
 from tests.adapters.connectors.stub_worker import StubWorker
 from tests.support.network.non_kafka_servers import closed_port
 from tests.support.programs.commands import run_command

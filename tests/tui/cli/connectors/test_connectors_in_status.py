@@ -12,13 +12,13 @@ from unittest.mock import AsyncMock
 
 import pytest
 
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.cluster.model import ClusterSnapshot
-from ktui._adapters.common.web_address import parse_web_addresses
-from ktui._adapters.connectors.model import Connector
-from ktui._adapters.live import oneshot
-from ktui._tui.cli.cluster import status_connectors
-from ktui._tui.cli.cluster.status import _run_status
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.common.web_address import parse_web_addresses
+from ktui.adapters.connectors.model import Connector
+from ktui.adapters.live import oneshot
+from ktui.tui.cli.cluster import status_connectors
+from ktui.tui.cli.cluster.status import _run_status
 from tests.adapters.changes.responding_link import RespondingLink
 from tests.adapters.client.fake_cluster import KnownBrokers
 from tests.adapters.connectors.connect_group import connect_group

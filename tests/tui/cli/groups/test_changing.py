@@ -11,18 +11,18 @@ from typing import Any
 import click
 import pytest
 
-from ktui._adapters.changes.change import SubjectKind
-from ktui._adapters.changes.executor import ChangeExecutor, ChangePaths
-from ktui._adapters.changes.waiting import WaitPolicy
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.client.protocol.acl_operation import AclOperation
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.common.errors import AuthorizationError, RequestError
-from ktui._tui.cli.exits import ExitCode
-from ktui._tui.cli.groups import changing
-from ktui._tui.cli.groups.changing import build_resets, export_offsets, has_reset_target, reset_groups
-from ktui._tui.cli.printing import print_lines
+from ktui.adapters.changes.change import SubjectKind
+from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
+from ktui.adapters.changes.waiting import WaitPolicy
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.common.errors import AuthorizationError, RequestError
+from ktui.tui.cli.exits import ExitCode
+from ktui.tui.cli.groups import changing
+from ktui.tui.cli.groups.changing import build_resets, export_offsets, has_reset_target, reset_groups
+from ktui.tui.cli.printing import print_lines
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.in_memory_groups import InMemoryGroups, with_groups
 from tests.adapters.changes.operations.group_stage import MEMBER

@@ -9,15 +9,15 @@ from unittest.mock import AsyncMock
 
 import pytest
 
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.cluster.model import ClusterSnapshot, ReadFailure
-from ktui._adapters.cluster.topics import TopicSettings
-from ktui._adapters.common.errors import NoResponseError
-from ktui._adapters.groups.model import GroupDetail, GroupListing
-from ktui._tui.cli.groups import listing, opening
-from ktui._tui.cli.groups import reading as group_reading
-from ktui._tui.cli.groups.listing import list_groups
-from ktui._tui.cli.groups.reading import describe_groups
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.cluster.model import ClusterSnapshot, ReadFailure
+from ktui.adapters.cluster.topics import TopicSettings
+from ktui.adapters.common.errors import NoResponseError
+from ktui.adapters.groups.model import GroupDetail, GroupListing
+from ktui.tui.cli.groups import listing, opening
+from ktui.tui.cli.groups import reading as group_reading
+from ktui.tui.cli.groups.listing import list_groups
+from ktui.tui.cli.groups.reading import describe_groups
 from tests.tui.builders import NOW
 from tests.tui.group_builders import ARCHIVER, BILLING, LOST, detail, listed, part, view
 
@@ -67,7 +67,7 @@ def cluster(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(opening, "open_cluster", open_cluster)
     monkeypatch.setattr(group_reading, "GroupReader", Reader)
     monkeypatch.setattr(listing, "GroupLister", Reader)
-    monkeypatch.setattr("ktui._adapters.groups.oneshot.GroupReader", Reader)
+    monkeypatch.setattr("ktui.adapters.groups.oneshot.GroupReader", Reader)
 
 
 def document(capsys: pytest.CaptureFixture[str]) -> Any:

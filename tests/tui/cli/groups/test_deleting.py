@@ -11,14 +11,14 @@ from unittest.mock import AsyncMock
 
 import pytest
 
-from ktui._adapters.changes.executor import ChangeExecutor, ChangePaths
-from ktui._adapters.changes.waiting import WaitPolicy
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.common.errors import ConfigError, GuardError, RequestError
-from ktui._tui.cli.changes import run_change
-from ktui._tui.cli.groups.deleting import delete_groups
+from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
+from ktui.adapters.changes.waiting import WaitPolicy
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.common.errors import ConfigError, GuardError, RequestError
+from ktui.tui.cli.changes import run_change
+from ktui.tui.cli.groups.deleting import delete_groups
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.in_memory_groups import InMemoryGroups, with_groups
 from tests.adapters.changes.operations.group_stage import MEMBER

@@ -1,7 +1,7 @@
 from __future__ import annotations
 
-from ktui._adapters.groups.model import LagStatus
-from ktui._tui.cli.groups.text import describe_lines
+from ktui.adapters.groups.model import LagStatus
+from ktui.tui.cli.groups.text import describe_lines
 from tests.tui.group_builders import detail, listed, part
 
 

@@ -8,10 +8,10 @@ from contextlib import asynccontextmanager
 
 import pytest
 
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.cluster.model import ClusterSnapshot
-from ktui._adapters.groups.causes.facts import GroupFacts
-from ktui._tui.cli.groups import why
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.groups.causes.facts import GroupFacts
+from ktui.tui.cli.groups import why
 from tests.adapters.groups.causes.fact_builders import NOW, group, part, unread
 
 STUCK = group(

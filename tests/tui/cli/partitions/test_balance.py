@@ -15,17 +15,17 @@ from unittest.mock import AsyncMock
 import click
 import pytest
 
-from ktui._adapters.changes.plan import ChangeProgress, ChangeStage
-from ktui._adapters.changes.reassignments.batched.journal import BatchSettings, MoveJournal
-from ktui._adapters.changes.reassignments.batched.journal_file import open_journal
-from ktui._adapters.changes.reassignments.reassignment_file import read_reassignment_file
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.common.errors import AdapterError
-from ktui._adapters.placement.model import Move
-from ktui._tui.cli.exits import _print_interruptions, exit_code_for, print_error
-from ktui._tui.cli.partitions import balance
-from ktui._tui.cli.partitions.balance_progress import LOG_INTERVAL_S, PlanningProgress, RunProgress
-from ktui._tui.cli.root import command_line
+from ktui.adapters.changes.plan import ChangeProgress, ChangeStage
+from ktui.adapters.changes.reassignments.batched.journal import BatchSettings, MoveJournal
+from ktui.adapters.changes.reassignments.batched.journal_file import open_journal
+from ktui.adapters.changes.reassignments.reassignment_file import read_reassignment_file
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.placement.model import Move
+from ktui.tui.cli.exits import _print_interruptions, exit_code_for, print_error
+from ktui.tui.cli.partitions import balance
+from ktui.tui.cli.partitions.balance_progress import LOG_INTERVAL_S, PlanningProgress, RunProgress
+from ktui.tui.cli.root import command_line
 from tests.adapters.changes.uneven_cluster import UnevenCluster
 from tests.support.network.non_kafka_servers import closed_port
 

@@ -10,19 +10,19 @@ from types import SimpleNamespace
 
 import pytest
 
-from ktui._adapters.changes.executor import ChangeExecutor, ChangePaths
-from ktui._adapters.changes.reassignments.request import (
+from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
+from ktui.adapters.changes.reassignments.request import (
     ReassignmentRequest,
     parse_assignments,
     parse_partitions,
 )
-from ktui._adapters.changes.reassignments.throttle import ThrottleStatus
-from ktui._adapters.changes.waiting import WaitPolicy
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.cluster.model import NO_TOPICS_RETURNED, ClusterSnapshot, ReadFailure
-from ktui._adapters.common.errors import ConfigError, RequestError
-from ktui._tui.cli.partitions import changing as partition_changing
-from ktui._tui.cli.partitions.reading import reassignments_document, throttle_notes
+from ktui.adapters.changes.reassignments.throttle import ThrottleStatus
+from ktui.adapters.changes.waiting import WaitPolicy
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.cluster.model import NO_TOPICS_RETURNED, ClusterSnapshot, ReadFailure
+from ktui.adapters.common.errors import ConfigError, RequestError
+from ktui.tui.cli.partitions import changing as partition_changing
+from ktui.tui.cli.partitions.reading import reassignments_document, throttle_notes
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.in_memory_cluster import InMemoryCluster, SlowCluster, with_orders
 from tests.tui.builders import NOW, kraft, partition, topic

@@ -13,14 +13,14 @@ from unittest.mock import AsyncMock, Mock
 
 import pytest
 
-from ktui._adapters.client.connections.blocking.policy import Role
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.cluster.model import Broker, BrokerState, ClusterSnapshot
-from ktui._adapters.cluster.partition_states import State
-from ktui._adapters.cluster.topics import Topic, TopicMap
-from ktui._tui.cli.partitions import commands, listing
-from ktui._tui.cli.partitions.listing import PartitionFilter, list_partitions
-from ktui._tui.text.partition_states import STATE_TEXTS
+from ktui.adapters.client.connections.blocking.policy import Role
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.cluster.model import Broker, BrokerState, ClusterSnapshot
+from ktui.adapters.cluster.partition_states import State
+from ktui.adapters.cluster.topics import Topic, TopicMap
+from ktui.tui.cli.partitions import commands, listing
+from ktui.tui.cli.partitions.listing import PartitionFilter, list_partitions
+from ktui.tui.text.partition_states import STATE_TEXTS
 from tests.tui.cli.topics.topic_stage import FULL, SNAPSHOT, rows
 
 CLUSTER = replace(

@@ -10,19 +10,19 @@ from unittest.mock import AsyncMock
 
 import pytest
 
-from ktui._adapters.changes.executor import ChangeExecutor, ChangePaths
-from ktui._adapters.changes.operations.clear_throttle import ClearThrottle
-from ktui._adapters.changes.reassignments.batched.journal import RESUME_COMMAND, BatchSettings, MoveJournal
-from ktui._adapters.changes.reassignments.batched.journal_file import open_journal
-from ktui._adapters.changes.reassignments.throttle import (
+from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
+from ktui.adapters.changes.operations.clear_throttle import ClearThrottle
+from ktui.adapters.changes.reassignments.batched.journal import RESUME_COMMAND, BatchSettings, MoveJournal
+from ktui.adapters.changes.reassignments.batched.journal_file import open_journal
+from ktui.adapters.changes.reassignments.throttle import (
     CLEAR_THROTTLE_COMMAND,
     LEADER_RATE,
     alter_throttle_configs,
 )
-from ktui._adapters.changes.topics.configs import ConfigOwner
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.placement.model import Move
-from ktui._tui.cli.partitions import reading
+from ktui.adapters.changes.topics.configs import ConfigOwner
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.placement.model import Move
+from ktui.tui.cli.partitions import reading
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.in_memory_cluster import InMemoryCluster
 from tests.tui.builders import kraft

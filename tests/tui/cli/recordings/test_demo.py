@@ -6,10 +6,10 @@ import re
 from datetime import UTC, datetime
 from pathlib import Path
 
-from ktui._adapters import recordings
-from ktui._adapters.recordings.player import Player, problem_keys
-from ktui._adapters.recordings.recording import Recording
-from ktui._tui.cli.recordings.replay import LEAD_S, seek_before_first_problem
+from ktui.adapters import recordings
+from ktui.adapters.recordings.player import Player, problem_keys
+from ktui.adapters.recordings.recording import Recording
+from ktui.tui.cli.recordings.replay import LEAD_S, seek_before_first_problem
 from tests.tui.views.replay_console import replay
 
 DEMO = Path(recordings.__file__).with_name("demo.ktui")

@@ -6,16 +6,16 @@ from pathlib import Path
 
 import pytest
 
-from ktui._adapters.cluster.events import ClusterIdentified, SourceName, Stamp
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.recordings.directories.writer import RecordingDirectory, RecordingRetention
-from ktui._adapters.recordings.player import Player
-from ktui._adapters.recordings.recording import Recording
-from ktui._tui.application.app import KtuiApp
-from ktui._tui.application.replay_switch import run_with_replays
-from ktui._tui.console.recordings import OpenedRecording, open_recording_at
-from ktui._tui.console.settings import ConsoleSettings
-from ktui._tui.text.times import TimeFormatter
+from ktui.adapters.cluster.events import ClusterIdentified, SourceName, Stamp
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.recordings.directories.writer import RecordingDirectory, RecordingRetention
+from ktui.adapters.recordings.player import Player
+from ktui.adapters.recordings.recording import Recording
+from ktui.tui.application.app import KtuiApp
+from ktui.tui.application.replay_switch import run_with_replays
+from ktui.tui.console.recordings import OpenedRecording, open_recording_at
+from ktui.tui.console.settings import ConsoleSettings
+from ktui.tui.text.times import TimeFormatter
 from tests.adapters.cluster.histories import BEGAN
 from tests.adapters.recordings.derived.recorded_cluster import RecordedCluster, incident
 from tests.support.network.non_kafka_servers import closed_port

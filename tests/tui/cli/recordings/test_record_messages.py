@@ -6,16 +6,16 @@ from pathlib import Path
 
 import pytest
 
-from ktui._adapters.recordings.recorder import RecorderProgress
-from ktui._adapters.recordings.writer import RecordingFile
-from ktui._tui.cli.recordings.record import _RecordingReporter
+from ktui.adapters.recordings.recorder import RecorderProgress
+from ktui.adapters.recordings.writer import RecordingFile
+from ktui.tui.cli.recordings.record import _RecordingReporter
 
 
 def test_recorder_reports_once_that_it_gave_up_authenticating(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     messages: list[str] = []
-    monkeypatch.setattr("ktui._tui.cli.recordings.record._print_timestamped", messages.append)
+    monkeypatch.setattr("ktui.tui.cli.recordings.record._print_timestamped", messages.append)
     file = RecordingFile(tmp_path / "r", limit_bytes=1_000_000)
     reporter = _RecordingReporter(file)
     for _ in range(3):

@@ -6,12 +6,12 @@ from pathlib import Path
 
 import pytest
 
-from ktui._adapters.cluster.events import BrokersChanged, ControllerChanged, SourceName, Stamp
-from ktui._adapters.cluster.model import ClusterSnapshot, Controller
-from ktui._adapters.recordings.documents import SourceHealth
-from ktui._adapters.recordings.recording import Recording
-from ktui._adapters.recordings.writer import RecordingFile
-from ktui._tui.cli.recordings.record import _start_message
+from ktui.adapters.cluster.events import BrokersChanged, ControllerChanged, SourceName, Stamp
+from ktui.adapters.cluster.model import ClusterSnapshot, Controller
+from ktui.adapters.recordings.documents import SourceHealth
+from ktui.adapters.recordings.recording import Recording
+from ktui.adapters.recordings.writer import RecordingFile
+from ktui.tui.cli.recordings.record import _start_message
 from tests.adapters.cluster.clusters import broker
 from tests.adapters.recordings.studio import Studio
 from tests.support.network.non_kafka_servers import closed_port

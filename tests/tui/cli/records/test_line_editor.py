@@ -6,7 +6,7 @@ import termios
 import pyte
 import pytest
 
-from ktui._tui.cli.records.line_editor import LineEditor
+from ktui.tui.cli.records.line_editor import LineEditor
 
 LEFT, RIGHT, UP, HOME, END, DELETE, BACKSPACE = (
     "\x1b[D",

@@ -9,18 +9,18 @@ from collections.abc import Iterable
 
 import pytest
 
-from ktui._adapters.changes.operations.produce import ProduceProgress
-from ktui._adapters.client.protocol.compression import MAX_DECOMPRESSED_BYTES
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.records.writing.lines import JsonLineParser, TextLineParser
-from ktui._adapters.records.writing.new_records import NewRecord
-from ktui._adapters.records.writing.record_sizes import RecordTooLargeError, record_size_limit
-from ktui._tui.cli.records import produce, produce_runner
-from ktui._tui.cli.records.produce import build_line_parser
-from ktui._tui.cli.records.produce_runner import InputRecords
-from ktui._tui.cli.records.registry_options import RegistryOptions
-from ktui._tui.cli.root import command_line
-from ktui._tui.profiles.config import config_path
+from ktui.adapters.changes.operations.produce import ProduceProgress
+from ktui.adapters.client.protocol.compression import MAX_DECOMPRESSED_BYTES
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.records.writing.lines import JsonLineParser, TextLineParser
+from ktui.adapters.records.writing.new_records import NewRecord
+from ktui.adapters.records.writing.record_sizes import RecordTooLargeError, record_size_limit
+from ktui.tui.cli.records import produce, produce_runner
+from ktui.tui.cli.records.produce import build_line_parser
+from ktui.tui.cli.records.produce_runner import InputRecords
+from ktui.tui.cli.records.registry_options import RegistryOptions
+from ktui.tui.cli.root import command_line
+from ktui.tui.profiles.config import config_path
 from tests.support.patience import PATIENCE_S
 
 DEFAULTS = {

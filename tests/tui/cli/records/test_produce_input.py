@@ -8,15 +8,15 @@ from unittest.mock import Mock
 
 import pytest
 
-from ktui._adapters.common.decoded_text import RecordPart
-from ktui._adapters.common.schema_ids import ID_HEADERS
-from ktui._adapters.records.writing.buffered_writer import BufferedWriter
-from ktui._adapters.records.writing.lines import TextLineParser
-from ktui._adapters.records.writing.new_records import NewRecord
-from ktui._adapters.schemas.plain_records import TopicSchemas
-from ktui._tui.cli.records.line_editor import LineEditor
-from ktui._tui.cli.records.produce_check import ProduceCheck
-from ktui._tui.cli.records.produce_runner import InputRecords
+from ktui.adapters.common.decoded_text import RecordPart
+from ktui.adapters.common.schema_ids import ID_HEADERS
+from ktui.adapters.records.writing.buffered_writer import BufferedWriter
+from ktui.adapters.records.writing.lines import TextLineParser
+from ktui.adapters.records.writing.new_records import NewRecord
+from ktui.adapters.schemas.plain_records import TopicSchemas
+from ktui.tui.cli.records.line_editor import LineEditor
+from ktui.tui.cli.records.produce_check import ProduceCheck
+from ktui.tui.cli.records.produce_runner import InputRecords
 from tests.support.random_text import random_text
 
 KEYS = {

@@ -6,20 +6,20 @@ import click
 import pytest
 from click.testing import CliRunner
 
-from ktui._adapters.common.decoded_text import TextForm
-from ktui._adapters.records.filters.conditions import KeyIs
-from ktui._adapters.records.tail_snapshot import (
+from ktui.adapters.common.decoded_text import TextForm
+from ktui.adapters.records.filters.conditions import KeyIs
+from ktui.adapters.records.tail_snapshot import (
     PartitionerEvidence,
     PartitionPosition,
     StopReason,
     TailCounts,
     TailSnapshot,
 )
-from ktui._adapters.records.tail_spec import DEFAULT_BYTES_PER_S, Isolation, TailSpec
-from ktui._adapters.records.tail_start import EARLIEST, LATEST, LastRecords, Offset, Since
-from ktui._tui.cli.records import tail_json, tail_text
-from ktui._tui.cli.records.tail import build_tail_spec, tail
-from ktui._tui.cli.records.tail_runner import time_range_notes
+from ktui.adapters.records.tail_spec import DEFAULT_BYTES_PER_S, Isolation, TailSpec
+from ktui.adapters.records.tail_start import EARLIEST, LATEST, LastRecords, Offset, Since
+from ktui.tui.cli.records import tail_json, tail_text
+from ktui.tui.cli.records.tail import build_tail_spec, tail
+from ktui.tui.cli.records.tail_runner import time_range_notes
 from tests.support.records import record
 
 DEFAULTS: dict[str, Any] = {

@@ -5,11 +5,11 @@ from dataclasses import replace
 
 import pytest
 
-from ktui._adapters.records.reading.start import stream_tail
-from ktui._adapters.records.tail_snapshot import PartitionPosition, StopReason, TailCounts, TailSnapshot
-from ktui._adapters.records.tail_spec import TailSpec
-from ktui._tui.cli.records.tail_notes import LiveNotes
-from ktui._tui.cli.records.tail_runner import SearchProgress, _print_summary
+from ktui.adapters.records.reading.start import stream_tail
+from ktui.adapters.records.tail_snapshot import PartitionPosition, StopReason, TailCounts, TailSnapshot
+from ktui.adapters.records.tail_spec import TailSpec
+from ktui.tui.cli.records.tail_notes import LiveNotes
+from ktui.tui.cli.records.tail_runner import SearchProgress, _print_summary
 from tests.support.clusters.log_cluster import LogCluster
 from tests.support.virtual_time import run_virtual
 

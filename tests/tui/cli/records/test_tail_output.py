@@ -5,14 +5,14 @@ from __future__ import annotations
 import gzip
 import json
 
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.common.data_formats import AUTO_FORMATS, DataFormat, RecordFormats
-from ktui._adapters.records.record import Record
-from ktui._adapters.records.tail_spec import TailSpec
-from ktui._tui.cli.output import AsyncStdout
-from ktui._tui.cli.records import tail_runner
-from ktui._tui.cli.records.decoding import create_decoder
-from ktui._tui.exports.record_json import record_line
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.data_formats import AUTO_FORMATS, DataFormat, RecordFormats
+from ktui.adapters.records.record import Record
+from ktui.adapters.records.tail_spec import TailSpec
+from ktui.tui.cli.output import AsyncStdout
+from ktui.tui.cli.records import tail_runner
+from ktui.tui.cli.records.decoding import create_decoder
+from ktui.tui.exports.record_json import record_line
 from tests.adapters.records.decoding.avro_samples import avro, framed
 from tests.adapters.records.decoding.stub_registry import StubRegistry
 from tests.tui.scripted_tail import record

@@ -6,7 +6,7 @@ from tests.support.programs.terminal import Terminal
 
 SCRIPT = """
 import asyncio
-from ktui._tui.cli.records.terminal_input import TerminalInput
+from ktui.tui.cli.records.terminal_input import TerminalInput
 
 async def main():
     with TerminalInput() as terminal:

@@ -12,20 +12,20 @@ import click
 import pytest
 from click.testing import CliRunner
 
-from ktui._adapters.common.errors import AdapterError
-from ktui._adapters.sandbox import locked_jars
-from ktui._adapters.sandbox.artifacts import downloads as jars
-from ktui._adapters.sandbox.layout import default_data_dir, new_state, ports_needed
-from ktui._adapters.sandbox.nodes.processes import identify
-from ktui._adapters.sandbox.spec import SandboxMode, SandboxSpec
-from ktui._adapters.sandbox.state import ProcessIdentity, SandboxState, load_state, save_state
-from ktui._tui.cli.sandbox.choice import (
+from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.sandbox import locked_jars
+from ktui.adapters.sandbox.artifacts import downloads as jars
+from ktui.adapters.sandbox.layout import default_data_dir, new_state, ports_needed
+from ktui.adapters.sandbox.nodes.processes import identify
+from ktui.adapters.sandbox.spec import SandboxMode, SandboxSpec
+from ktui.adapters.sandbox.state import ProcessIdentity, SandboxState, load_state, save_state
+from ktui.tui.cli.sandbox.choice import (
     SandboxOptions,
     build_sandbox_spec,
     find_sandbox_with_node,
     sandboxes_to_show,
 )
-from ktui._tui.cli.sandbox.commands import sandbox
+from ktui.tui.cli.sandbox.commands import sandbox
 
 GONE = ProcessIdentity(pid=2**22 + 1, started="never")
 

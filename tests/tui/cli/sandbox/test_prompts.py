@@ -4,8 +4,8 @@ from unittest.mock import Mock
 
 import pytest
 
-from ktui._adapters.sandbox import traffic
-from ktui._tui.cli.sandbox.prompts import write_traffic
+from ktui.adapters.sandbox import traffic
+from ktui.tui.cli.sandbox.prompts import write_traffic
 
 
 def test_sandbox_explains_how_to_get_continuous_traffic_when_it_writes_sample_records(

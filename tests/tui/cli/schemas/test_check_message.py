@@ -2,8 +2,8 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._adapters.schemas.check import SchemaCheck
-from ktui._tui.cli.schemas.checking import check_result_message, outcome_document
+from ktui.adapters.schemas.check import SchemaCheck
+from ktui.tui.cli.schemas.checking import check_result_message, outcome_document
 
 
 @pytest.mark.parametrize("outcome", [SchemaCheck(None), SchemaCheck("NONE", (1,))])

@@ -10,8 +10,8 @@ from pathlib import Path
 import click
 import pytest
 
-from ktui._adapters.schemas.subjects import SchemaVersion
-from ktui._tui.cli.schemas.reading import schema_lines
+from ktui.adapters.schemas.subjects import SchemaVersion
+from ktui.tui.cli.schemas.reading import schema_lines
 from tests.adapters.records.decoding.stub_registry import StubRegistry
 from tests.adapters.schemas.stateful_registry import StatefulRegistry
 from tests.support.network.non_kafka_servers import closed_port

@@ -16,27 +16,27 @@ from unittest.mock import AsyncMock
 import click
 import pytest
 
-from ktui._adapters.changes.operations.create_topic import CreateTopicOperation
-from ktui._adapters.changes.outdated_plans import outdated_plan_error
-from ktui._adapters.changes.preconditions import Precondition
-from ktui._adapters.changes.topic_spec import CreateTopic, DeleteTopic
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.client.requests.change_result import ChangeResult
-from ktui._adapters.client.requests.config_values import ConfigSource, ConfigValue
-from ktui._adapters.client.types import TopicDescription
-from ktui._adapters.cluster.model import Mode, ReadFailure
-from ktui._adapters.cluster.partitions import Partition
-from ktui._adapters.cluster.topics import Topic
-from ktui._adapters.common.errors import ConfigError, GuardError, NoResponseError, RequestError
-from ktui._adapters.polling.topic_details import TopicDetails
-from ktui._adapters.topic_users.model import Check, Gap, Role, TopicUser, TopicUsers, UserKind
-from ktui._tui.cli.changes import run_change
-from ktui._tui.cli.changes.change_command import parse_field_values
-from ktui._tui.cli.topics import describing
-from ktui._tui.cli.topics.changing import delete_topics
-from ktui._tui.cli.topics.commands import create_topic
-from ktui._tui.cli.topics.describing import describe_topics
-from ktui._tui.cli.topics.reading import TopicListOptions, list_topics
+from ktui.adapters.changes.operations.create_topic import CreateTopicOperation
+from ktui.adapters.changes.outdated_plans import outdated_plan_error
+from ktui.adapters.changes.preconditions import Precondition
+from ktui.adapters.changes.topic_spec import CreateTopic, DeleteTopic
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.requests.change_result import ChangeResult
+from ktui.adapters.client.requests.config_values import ConfigSource, ConfigValue
+from ktui.adapters.client.types import TopicDescription
+from ktui.adapters.cluster.model import Mode, ReadFailure
+from ktui.adapters.cluster.partitions import Partition
+from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.common.errors import ConfigError, GuardError, NoResponseError, RequestError
+from ktui.adapters.polling.topic_details import TopicDetails
+from ktui.adapters.topic_users.model import Check, Gap, Role, TopicUser, TopicUsers, UserKind
+from ktui.tui.cli.changes import run_change
+from ktui.tui.cli.changes.change_command import parse_field_values
+from ktui.tui.cli.topics import describing
+from ktui.tui.cli.topics.changing import delete_topics
+from ktui.tui.cli.topics.commands import create_topic
+from ktui.tui.cli.topics.describing import describe_topics
+from ktui.tui.cli.topics.reading import TopicListOptions, list_topics
 from tests.support.network.non_kafka_servers import closed_port
 from tests.support.programs.commands import run_command
 from tests.tui.cli.topics.topic_stage import ID, Stage, stage
@@ -274,7 +274,7 @@ async def test_topic_delete_with_a_backup_prints_the_restore_command(
     two: Stage, tmp_path: Path, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     back_up = AsyncMock(return_value=())
-    monkeypatch.setattr("ktui._adapters.changes.backups.back_up_first", back_up)
+    monkeypatch.setattr("ktui.adapters.changes.backups.back_up_first", back_up)
     target = ConnectionConfig(name="dev")
     assert await delete_topics(target, ["a"], ["a"], backup_directory=tmp_path / "my backups") == 0
     _, (change,) = back_up.call_args.args

@@ -9,11 +9,11 @@ from dataclasses import replace
 
 import pytest
 
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.live.oneshot import OpenCluster
-from ktui._tui.cli.cluster.status import _run_status
-from ktui._tui.cli.topics.describing import describe_topics
-from ktui._tui.cli.topics.reading import TopicListOptions, list_topics
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.live.oneshot import OpenCluster
+from ktui.tui.cli.cluster.status import _run_status
+from ktui.tui.cli.topics.describing import describe_topics
+from ktui.tui.cli.topics.reading import TopicListOptions, list_topics
 from tests.support.clusters.foreign import refusing
 
 INVALID_REQUEST = 42

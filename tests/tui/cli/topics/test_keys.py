@@ -13,12 +13,12 @@ from typing import Any, Final
 import click
 import pytest
 
-from ktui._adapters.common.decoded_text import RecordPart
-from ktui._adapters.common.errors import RequestError
-from ktui._adapters.common.masking import MaskRule
-from ktui._adapters.live.broker_lookup import BrokerLookup
-from ktui._adapters.records.key_stats.model import MAX_TOP_KEYS, SampleLimits
-from ktui._tui.cli.topics import commands, keys
+from ktui.adapters.common.decoded_text import RecordPart
+from ktui.adapters.common.errors import RequestError
+from ktui.adapters.common.masking import MaskRule
+from ktui.adapters.live.broker_lookup import BrokerLookup
+from ktui.adapters.records.key_stats.model import MAX_TOP_KEYS, SampleLimits
+from ktui.tui.cli.topics import commands, keys
 from tests.adapters.records.decoding.stub_registry import StubRegistry
 from tests.support.clusters.log_cluster import FakePartition, LogCluster
 

@@ -7,8 +7,8 @@ from typing import Final
 import click
 import pytest
 
-from ktui._adapters.rates.past.model import Doubt, TrafficSeries, TrafficStep
-from ktui._tui.cli.topics.traffic import _text_lines, parse_period
+from ktui.adapters.rates.past.model import Doubt, TrafficSeries, TrafficStep
+from ktui.tui.cli.topics.traffic import _text_lines, parse_period
 
 NOW_MS: Final = 1_800_000_000_000
 

@@ -11,20 +11,20 @@ from unittest.mock import AsyncMock
 
 import pytest
 
-from ktui._adapters.changes.executor import ChangeExecutor, ChangePaths
-from ktui._adapters.changes.waiting import WaitPolicy
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.cluster.model import ClusterSnapshot, DiskSizes, Mode, ReadFailure
-from ktui._adapters.cluster.partitions import Partition
-from ktui._adapters.cluster.topics import Topic, TopicMap, TopicSettings
-from ktui._adapters.topic_users import quick
-from ktui._adapters.topic_users.model import TopicUsers
-from ktui._compat.retired.cluster import build_table
-from ktui._tui.cli.changes import run_change
-from ktui._tui.cli.topics import changing as topic_changing
-from ktui._tui.cli.topics import describing
-from ktui._tui.cli.topics import reading as topic_reading
+from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
+from ktui.adapters.changes.waiting import WaitPolicy
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.cluster.model import ClusterSnapshot, DiskSizes, Mode, ReadFailure
+from ktui.adapters.cluster.partitions import Partition
+from ktui.adapters.cluster.topics import Topic, TopicMap, TopicSettings
+from ktui.adapters.topic_users import quick
+from ktui.adapters.topic_users.model import TopicUsers
+from ktui.tui.cli.changes import run_change
+from ktui.tui.cli.topics import changing as topic_changing
+from ktui.tui.cli.topics import describing
+from ktui.tui.cli.topics import reading as topic_reading
 from tests.adapters.changes.fake_admin import FakeAdmin
+from tests.support.clusters.tables import build_table
 
 ID = bytes(range(16))
 

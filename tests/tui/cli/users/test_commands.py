@@ -14,12 +14,12 @@ from typing import Any
 import click
 import pytest
 
-from ktui._adapters.changes.executor import ChangeExecutor, ChangePaths
-from ktui._adapters.changes.waiting import WaitPolicy
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.common.errors import ConfigError
-from ktui._tui.cli.changes import change_command, run_change
-from ktui._tui.cli.users.commands import user
+from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
+from ktui.adapters.changes.waiting import WaitPolicy
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.errors import ConfigError
+from ktui.tui.cli.changes import change_command, run_change
+from ktui.tui.cli.users.commands import user
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.in_memory_users import NEW, InMemoryUsers, with_users
 

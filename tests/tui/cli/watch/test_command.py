@@ -12,8 +12,8 @@ from pathlib import Path
 
 import pytest
 
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.problems.model import (
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.problems.model import (
     Problem,
     ProblemImpact,
     ProblemKind,
@@ -21,11 +21,11 @@ from ktui._adapters.problems.model import (
     Severity,
     SuggestedAction,
 )
-from ktui._tui.cli.root import command_line
-from ktui._tui.cli.watch import command, runner
-from ktui._tui.cli.watch.output import alert_annotations
-from ktui._tui.cli.watch.selection import WatchTarget
-from ktui._tui.profiles.config import config_path, read_config
+from ktui.tui.cli.root import command_line
+from ktui.tui.cli.watch import command, runner
+from ktui.tui.cli.watch.output import alert_annotations
+from ktui.tui.cli.watch.selection import WatchTarget
+from ktui.tui.profiles.config import config_path, read_config
 from tests.support.network.non_kafka_servers import closed_port
 from tests.support.patience import PROCESS_PATIENCE_S
 from tests.support.programs.watch_process import WatchProcess, Webhook, free_port
@@ -52,8 +52,8 @@ def chosen(monkeypatch: pytest.MonkeyPatch) -> Choose:
     config_path().write_text(CONFIG)
     found: list[WatchTarget] = []
     monkeypatch.setattr(sys, "stdin", sys.stdin)
-    monkeypatch.setattr("ktui._tui.cli.log.start_log", lambda *_: None)
-    monkeypatch.setattr("ktui._tui.cli.root.collect_with_short_pauses", lambda: None)
+    monkeypatch.setattr("ktui.tui.cli.log.start_log", lambda *_: None)
+    monkeypatch.setattr("ktui.tui.cli.root.collect_with_short_pauses", lambda: None)
     monkeypatch.setattr(command, "run_command", lambda work: work())
     monkeypatch.setattr(runner, "watch", lambda clusters, _: found.extend(clusters))
 

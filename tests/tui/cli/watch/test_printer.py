@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import os
 
-from ktui._tui.cli.watch.printer import BackgroundPrinter
+from ktui.tui.cli.watch.printer import BackgroundPrinter
 
 
 def test_watch_drops_and_counts_excess_output_lines_while_its_pipe_is_blocked() -> None:

@@ -4,11 +4,11 @@ from pathlib import Path
 
 import pytest
 
-from ktui._adapters.common.schema_file import SchemaFile
-from ktui._adapters.records.encoding.topic_encoders import load_file_encoders
-from ktui._adapters.records.writing.new_records import NewRecord
-from ktui._adapters.records.writing.record_sizes import RecordTooLargeError, record_size_limit
-from ktui._tui.dialogs.records.new_record import VALUE_KINDS, build_record
+from ktui.adapters.common.schema_file import SchemaFile
+from ktui.adapters.records.encoding.topic_encoders import load_file_encoders
+from ktui.adapters.records.writing.new_records import NewRecord
+from ktui.adapters.records.writing.record_sizes import RecordTooLargeError, record_size_limit
+from ktui.tui.dialogs.records.new_record import VALUE_KINDS, build_record
 
 
 def test_produce_form_encodes_the_value_with_the_avro_schema_file_configured_for_the_topic(

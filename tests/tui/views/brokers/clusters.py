@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Collection
 from dataclasses import replace
 
-from ktui._adapters.cluster.model import BrokerState, ClusterSnapshot, DiskSizes
-from ktui._adapters.cluster.partitions import partitions
-from ktui._adapters.cluster.topics import Topic, TopicMap
-from ktui._compat.retired.cluster import build_table
+from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, DiskSizes
+from ktui.adapters.cluster.partitions import partitions
+from ktui.adapters.cluster.topics import Topic, TopicMap
+from tests.support.clusters.tables import build_table
 from tests.tui.builders import NOW, broker, kraft, partition, sizes, topic
 
 TOPICS = {

@@ -8,15 +8,15 @@ from dataclasses import replace
 import pytest
 from textual import events
 
-from ktui._adapters.cluster.model import ClusterSnapshot
-from ktui._adapters.cluster.topics import Topic
-from ktui._tui.cells.partition_cells import BrokerStates
-from ktui._tui.lists.slices import run_steps_sync
-from ktui._tui.resources.brokers import SelectedBroker
-from ktui._tui.views.brokers.placement.cells import STYLES, bar_lengths, legend
-from ktui._tui.views.brokers.placement.columns import choose_layout
-from ktui._tui.views.brokers.placement.replicas import Role, count_cluster, count_topic
-from ktui._widgets.text.ascii_symbols import TABLE
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.cluster.topics import Topic
+from ktui.tui.cells.partition_cells import BrokerStates
+from ktui.tui.lists.slices import run_steps_sync
+from ktui.tui.resources.brokers import SelectedBroker
+from ktui.tui.views.brokers.placement.cells import STYLES, bar_lengths, legend
+from ktui.tui.views.brokers.placement.columns import choose_layout
+from ktui.tui.views.brokers.placement.replicas import Role, count_cluster, count_topic
+from ktui.widgets.text.ascii_symbols import TABLE
 from tests.tui.builders import broker, kraft, partition, small, topic, without_broker_2
 from tests.tui.harness import Console, console
 from tests.tui.views.brokers.clusters import rack_b, racked, without

@@ -4,9 +4,9 @@ from dataclasses import replace
 
 import pytest
 
-from ktui._adapters.cluster.disk_sizes import SizeStore
-from ktui._adapters.cluster.events import LogDirsObserved, SourceName, Stamp
-from ktui._adapters.cluster.model import (
+from ktui.adapters.cluster.disk_sizes import SizeStore
+from ktui.adapters.cluster.events import LogDirsObserved, SourceName, Stamp
+from ktui.adapters.cluster.model import (
     NO_TOPICS_RETURNED,
     Broker,
     BrokerState,
@@ -14,10 +14,10 @@ from ktui._adapters.cluster.model import (
     LogDirUsage,
     ReadFailure,
 )
-from ktui._tui.text.times import TimeFormatter
-from ktui._tui.views.brokers import rows as brokers
-from ktui._widgets.tables.columns import lay_out
-from ktui._widgets.text.cells import plain
+from ktui.tui.text.times import TimeFormatter
+from ktui.tui.views.brokers import rows as brokers
+from ktui.widgets.tables.columns import lay_out
+from ktui.widgets.text.cells import plain
 from tests.tui.builders import NOW, broker, kraft, small, without_broker_2, zookeeper
 
 UTC = TimeFormatter(is_utc=True)

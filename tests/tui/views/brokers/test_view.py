@@ -6,8 +6,8 @@ from dataclasses import replace
 
 import pytest
 
-from ktui._adapters.cluster.model import DiskSizes
-from ktui._tui.resources.brokers import SelectedBroker
+from ktui.adapters.cluster.model import DiskSizes
+from ktui.tui.resources.brokers import SelectedBroker
 from tests.tui.builders import small, without_broker_2
 from tests.tui.harness import console
 

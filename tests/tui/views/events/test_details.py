@@ -2,11 +2,11 @@ from __future__ import annotations
 
 from datetime import UTC
 
-from ktui._adapters.cluster.model import Mode
-from ktui._tui.text.times import TimeFormatter
-from ktui._tui.views.events.details import earlier_events_hint, entry_lines, event_group_lines
-from ktui._tui.views.events.rows import EventTimeFormat
-from ktui._widgets.text.cells import plain
+from ktui.adapters.cluster.model import Mode
+from ktui.tui.text.times import TimeFormatter
+from ktui.tui.views.events.details import earlier_events_hint, entry_lines, event_group_lines
+from ktui.tui.views.events.rows import EventTimeFormat
+from ktui.widgets.text.cells import plain
 from tests.adapters.timeline.scripted_cluster import ScriptedCluster, topic, without
 
 TIME_FORMAT = EventTimeFormat(TimeFormatter(is_utc=True, zone=UTC), 1_041.0)

@@ -4,15 +4,15 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._adapters.recordings.player import Player
-from ktui._adapters.recordings.recording import Recording
-from ktui._adapters.timeline.event_group import TimelineSnapshot
-from ktui._tui.lists.name_filter import NameFilter
-from ktui._tui.lists.slices import run_steps_sync
-from ktui._tui.text.times import TimeFormatter
-from ktui._tui.views.events.rows import EventGroupFilter, EventRows, EventTimeFormat
-from ktui._tui.views.events.view import export_json_lines
-from ktui._widgets.text.cells import plain
+from ktui.adapters.recordings.player import Player
+from ktui.adapters.recordings.recording import Recording
+from ktui.adapters.timeline.event_group import TimelineSnapshot
+from ktui.tui.lists.name_filter import NameFilter
+from ktui.tui.lists.slices import run_steps_sync
+from ktui.tui.text.times import TimeFormatter
+from ktui.tui.views.events.rows import EventGroupFilter, EventRows, EventTimeFormat
+from ktui.tui.views.events.view import export_json_lines
+from ktui.widgets.text.cells import plain
 from tests.adapters.recordings.first_release import FIRST_RELEASE
 
 

@@ -5,15 +5,15 @@ from random import Random
 
 import pytest
 
-from ktui._adapters.cluster.events import SourceName, SourceState
-from ktui._adapters.cluster.model import Mode
-from ktui._adapters.common.steps import Steps
-from ktui._adapters.timeline.event_group import TimelineSnapshot
-from ktui._tui.cells.values import cell_value
-from ktui._tui.lists.name_filter import NameFilter
-from ktui._tui.lists.slices import SlicedRun
-from ktui._tui.text.times import TimeFormatter
-from ktui._tui.views.events.rows import (
+from ktui.adapters.cluster.events import SourceName, SourceState
+from ktui.adapters.cluster.model import Mode
+from ktui.adapters.common.steps import Steps
+from ktui.adapters.timeline.event_group import TimelineSnapshot
+from ktui.tui.cells.values import cell_value
+from ktui.tui.lists.name_filter import NameFilter
+from ktui.tui.lists.slices import SlicedRun
+from ktui.tui.text.times import TimeFormatter
+from ktui.tui.views.events.rows import (
     COLUMNS,
     EventGroupFilter,
     EventRows,
@@ -21,8 +21,8 @@ from ktui._tui.views.events.rows import (
     is_expandable,
     title_line,
 )
-from ktui._widgets.tables.columns import lay_out
-from ktui._widgets.text.cells import plain
+from ktui.widgets.tables.columns import lay_out
+from ktui.widgets.text.cells import plain
 from tests.adapters.timeline.scripted_cluster import ScriptedCluster, topic, without
 
 TIME_FORMAT = EventTimeFormat(TimeFormatter(is_utc=True, zone=UTC), 5_000.0)

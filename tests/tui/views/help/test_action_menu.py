@@ -3,8 +3,8 @@ from __future__ import annotations
 import pytest
 from textual.command import CommandPalette
 
-from ktui._tui.actions.screens import NUMBERED
-from ktui._tui.views.help.menu import ActionMenu
+from ktui.tui.actions.screens import NUMBERED
+from ktui.tui.views.help.menu import ActionMenu
 from tests.tui.builders import kraft, small, topic
 from tests.tui.harness import console
 

@@ -3,11 +3,11 @@ from __future__ import annotations
 import pytest
 from textual.command import CommandPalette
 
-from ktui._tui.actions.commands import BY_NAME
-from ktui._tui.actions.screens import SCREENS
-from ktui._tui.views.help.view import screen_lines
-from ktui._tui.views.pages import load_view_class
-from ktui._widgets.text.cells import plain
+from ktui.tui.actions.commands import BY_NAME
+from ktui.tui.actions.screens import SCREENS
+from ktui.tui.views.help.view import screen_lines
+from ktui.tui.views.pages import load_view_class
+from ktui.widgets.text.cells import plain
 from tests.tui.builders import small
 from tests.tui.harness import console
 

@@ -4,10 +4,10 @@ from dataclasses import replace
 
 import pytest
 
-from ktui._adapters.cluster.model import DiskSizes, LogDirUsage
-from ktui._tui.views.overview.broker_panel import broker_panel
-from ktui._tui.views.overview.facts import OverviewFacts
-from ktui._widgets.text.cells import Tone, plain
+from ktui.adapters.cluster.model import DiskSizes, LogDirUsage
+from ktui.tui.views.overview.broker_panel import broker_panel
+from ktui.tui.views.overview.facts import OverviewFacts
+from ktui.widgets.text.cells import Tone, plain
 from tests.tui.builders import NOW, small
 
 

@@ -8,11 +8,11 @@ from dataclasses import replace
 import pytest
 from textual.geometry import Region, Size
 
-from ktui._adapters.cluster.model import HUNG, NO_BROKER, BrokerState, ClusterSnapshot, DiskSizes, ReadFailure
-from ktui._adapters.groups.model import GroupDetail, LagStatus
-from ktui._adapters.groups.snapshot import EMPTY_GROUPS
-from ktui._adapters.live.problem_detector import ProblemDetector
-from ktui._adapters.problems.model import (
+from ktui.adapters.cluster.model import HUNG, NO_BROKER, BrokerState, ClusterSnapshot, DiskSizes, ReadFailure
+from ktui.adapters.groups.model import GroupDetail, LagStatus
+from ktui.adapters.groups.snapshot import EMPTY_GROUPS
+from ktui.adapters.live.problem_detector import ProblemDetector
+from ktui.adapters.problems.model import (
     Problem,
     ProblemImpact,
     ProblemKind,
@@ -20,31 +20,31 @@ from ktui._adapters.problems.model import (
     Severity,
     SuggestedAction,
 )
-from ktui._adapters.problems.tracker import ProblemsSnapshot, ProblemTracker
-from ktui._adapters.rates.busiest import BusyTopic, busiest_topics, unmeasured_topics
-from ktui._adapters.rates.change_rule import TrafficChange
-from ktui._adapters.rates.keys import CLUSTER
-from ktui._adapters.rates.snapshot import RatesSnapshot
-from ktui._compat.retired.overview_helpers import surge_label
-from ktui._compat.retired.views import busiest_topics_panel
-from ktui._lower_bound import LowerBound
-from ktui._tui.lists.impact import ImpactLevel, ImpactScanner
-from ktui._tui.lists.slices import run_steps_sync
-from ktui._tui.text.times import TimeFormatter
-from ktui._tui.views.groups.rows import group_row
-from ktui._tui.views.overview.broker_panel import broker_panel
-from ktui._tui.views.overview.event_panel import event_panel
-from ktui._tui.views.overview.facts import OverviewFacts
-from ktui._tui.views.overview.group_panel import MAX_POLLED_GROUPS, group_panel, groups_to_poll
-from ktui._tui.views.overview.health_panel import health_panel
-from ktui._tui.views.overview.layout import lay_out_panels
-from ktui._tui.views.overview.traffic import chart_panel, message_rate_history
-from ktui._tui.views.overview.view import find_largest_topics
-from ktui._widgets.panels.panel import Panel, PlacedPanel, inner_width, top_border
-from ktui._widgets.text.cells import Tone, plain
-from ktui._widgets.text.fitting import cell_width
+from ktui.adapters.problems.tracker import ProblemsSnapshot, ProblemTracker
+from ktui.adapters.rates.busiest import BusyTopic, busiest_topics, unmeasured_topics
+from ktui.adapters.rates.change_rule import TrafficChange
+from ktui.adapters.rates.keys import CLUSTER
+from ktui.adapters.rates.snapshot import RatesSnapshot
+from ktui.lower_bound import LowerBound
+from ktui.tui.lists.impact import ImpactLevel, ImpactScanner
+from ktui.tui.lists.slices import run_steps_sync
+from ktui.tui.text.times import TimeFormatter
+from ktui.tui.views.groups.rows import group_row
+from ktui.tui.views.overview.broker_panel import broker_panel
+from ktui.tui.views.overview.event_panel import event_panel
+from ktui.tui.views.overview.facts import OverviewFacts
+from ktui.tui.views.overview.group_panel import MAX_POLLED_GROUPS, group_panel, groups_to_poll
+from ktui.tui.views.overview.health_panel import health_panel
+from ktui.tui.views.overview.layout import lay_out_panels
+from ktui.tui.views.overview.traffic import chart_panel, message_rate_history
+from ktui.tui.views.overview.view import find_largest_topics
+from ktui.widgets.panels.panel import Panel, PlacedPanel, inner_width, top_border
+from ktui.widgets.text.cells import Tone, plain
+from ktui.widgets.text.fitting import cell_width
 from tests.adapters.rates import samples
 from tests.adapters.timeline import scripted_cluster
+from tests.support.leftovers.overview_helpers import surge_label
+from tests.support.leftovers.views import busiest_topics_panel
 from tests.support.naming import changelog
 from tests.tui.builders import (
     GIB,

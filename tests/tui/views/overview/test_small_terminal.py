@@ -7,12 +7,12 @@ from dataclasses import replace
 
 import pytest
 
-from ktui._adapters.cluster.events import ControllerChanged
-from ktui._adapters.cluster.model import BrokerState, ClusterSnapshot, Controller, QuorumReplica
-from ktui._adapters.groups.model import LagStatus
-from ktui._adapters.rates.change_rule import TrafficChange
-from ktui._adapters.rates.keys import CLUSTER
-from ktui._adapters.rates.snapshot import RatesSnapshot
+from ktui.adapters.cluster.events import ControllerChanged
+from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, Controller, QuorumReplica
+from ktui.adapters.groups.model import LagStatus
+from ktui.adapters.rates.change_rule import TrafficChange
+from ktui.adapters.rates.keys import CLUSTER
+from ktui.adapters.rates.snapshot import RatesSnapshot
 from tests.adapters.timeline import scripted_cluster
 from tests.tui.builders import NOW, broker, kraft, partition, quorum, topic, without_broker_2
 from tests.tui.group_builders import detail, listed, part, view

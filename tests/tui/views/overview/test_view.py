@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from ktui._adapters.cluster.model import ReadFailure
+from ktui.adapters.cluster.model import ReadFailure
 from tests.tui.builders import NOW, without_broker_2
 from tests.tui.harness import console
 from tests.tui.states import zookeeper_lost

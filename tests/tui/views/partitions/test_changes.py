@@ -2,8 +2,8 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from ktui._adapters.cluster.model import ClusterSnapshot, DiskSizes
-from ktui._tui.views.partitions.changes import largest_movable_topic
+from ktui.adapters.cluster.model import ClusterSnapshot, DiskSizes
+from ktui.tui.views.partitions.changes import largest_movable_topic
 from tests.tui.builders import kraft, partition, topic, without_broker_2
 
 

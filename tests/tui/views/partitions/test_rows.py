@@ -4,10 +4,10 @@ from dataclasses import replace
 
 import pytest
 
-from ktui._adapters.cluster.elections import LeaderCandidates
-from ktui._adapters.cluster.health import PartitionClass
-from ktui._adapters.cluster.partitions import NOT_LOADED, Partition
-from ktui._tui.cells.partition_cells import (
+from ktui.adapters.cluster.elections import LeaderCandidates
+from ktui.adapters.cluster.health import PartitionClass
+from ktui.adapters.cluster.partitions import NOT_LOADED, Partition
+from ktui.tui.cells.partition_cells import (
     BrokerStates,
     ChangedPart,
     RecentChanges,
@@ -15,11 +15,11 @@ from ktui._tui.cells.partition_cells import (
     describe_cause,
     leader_column_cell,
 )
-from ktui._tui.lists.selection import AllPartitions, PartitionSelector
-from ktui._tui.lists.slices import SlicedRun, run_steps_sync
-from ktui._tui.views.partitions.rows import COLUMNS, PartitionRowContext, PartitionRows, partition_row
-from ktui._tui.views.partitions.sorting import sort_partitions
-from ktui._widgets.text.cells import Tone, as_line, plain
+from ktui.tui.lists.selection import AllPartitions, PartitionSelector
+from ktui.tui.lists.slices import SlicedRun, run_steps_sync
+from ktui.tui.views.partitions.rows import COLUMNS, PartitionRowContext, PartitionRows, partition_row
+from ktui.tui.views.partitions.sorting import sort_partitions
+from ktui.widgets.text.cells import Tone, as_line, plain
 from tests.tui.builders import broker, kraft, large, partition, small, topic, without_broker_2
 
 STATES = BrokerStates(frozenset({1, 3}))

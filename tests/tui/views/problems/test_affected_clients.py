@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from ktui._adapters.cluster.model import ClusterSnapshot
-from ktui._adapters.connectors.model import Connector, ConnectorsSnapshot
-from ktui._adapters.groups.model import LagStatus
-from ktui._adapters.problems.model import (
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.connectors.model import Connector, ConnectorsSnapshot
+from ktui.adapters.groups.model import LagStatus
+from ktui.adapters.problems.model import (
     NO_EFFECT,
     Problem,
     ProblemImpact,
@@ -13,12 +13,12 @@ from ktui._adapters.problems.model import (
     ProblemSubject,
     Severity,
 )
-from ktui._adapters.problems.tracker import ProblemsSnapshot
-from ktui._tui.lists.impact import NO_IMPACT, ImpactScanner
-from ktui._tui.lists.slices import run_steps_sync
-from ktui._tui.views.problems.affected_clients import KnownClients, affected_client_lines
-from ktui._tui.views.topics.consumers import ConsumerIndexer
-from ktui._widgets.text.cells import plain
+from ktui.adapters.problems.tracker import ProblemsSnapshot
+from ktui.tui.lists.impact import NO_IMPACT, ImpactScanner
+from ktui.tui.lists.slices import run_steps_sync
+from ktui.tui.views.problems.affected_clients import KnownClients, affected_client_lines
+from ktui.tui.views.topics.consumers import ConsumerIndexer
+from ktui.widgets.text.cells import plain
 from tests.tui.builders import kraft, partition, small, topic, without_broker_2
 from tests.tui.group_builders import detail, listed, part, view
 

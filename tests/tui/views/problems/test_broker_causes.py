@@ -7,10 +7,10 @@ from dataclasses import replace
 
 import pytest
 
-from ktui._adapters.cluster.model import CUT_OFF_FAULT, HUNG, BrokerState, Controller, Mode, ReadFailure
-from ktui._adapters.live.problem_detector import ProblemDetector
-from ktui._tui.cli.cluster.status_check import health_exit_code
-from ktui._tui.cli.cluster.status_text import status_lines
+from ktui.adapters.cluster.model import CUT_OFF_FAULT, HUNG, BrokerState, Controller, Mode, ReadFailure
+from ktui.adapters.live.problem_detector import ProblemDetector
+from ktui.tui.cli.cluster.status_check import health_exit_code
+from ktui.tui.cli.cluster.status_text import status_lines
 from tests.support.broker_faults import cluster, network, with_isr
 from tests.tui.builders import NOW, partition, topic
 from tests.tui.harness import console

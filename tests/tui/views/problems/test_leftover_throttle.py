@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from ktui._adapters.cluster.model import THROTTLE, ReadFailure
-from ktui._adapters.polling.throttles import LEFTOVER_THROTTLE_MESSAGE
+from ktui.adapters.cluster.model import THROTTLE, ReadFailure
+from ktui.adapters.polling.throttles import LEFTOVER_THROTTLE_MESSAGE
 from tests.tui.builders import NOW, kraft, topic
 from tests.tui.harness import console
 

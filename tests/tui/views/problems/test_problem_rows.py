@@ -6,12 +6,12 @@ from dataclasses import replace
 
 import pytest
 
-from ktui._adapters.problems.model import Problem, ProblemImpact, ProblemKind, ProblemSubject, Severity
-from ktui._tui.text.times import TimeFormatter
-from ktui._tui.views.problems.problem_rows import ProblemListRows, axis_title, columns
-from ktui._widgets.tables.columns import lay_out
-from ktui._widgets.tables.table_lines import GUTTER
-from ktui._widgets.text.cells import plain
+from ktui.adapters.problems.model import Problem, ProblemImpact, ProblemKind, ProblemSubject, Severity
+from ktui.tui.text.times import TimeFormatter
+from ktui.tui.views.problems.problem_rows import ProblemListRows, axis_title, columns
+from ktui.widgets.tables.columns import lay_out
+from ktui.widgets.tables.table_lines import GUTTER
+from ktui.widgets.text.cells import plain
 from tests.tui.builders import NOW
 
 UTC = TimeFormatter(is_utc=True)

@@ -6,8 +6,8 @@ from dataclasses import replace
 
 import pytest
 
-from ktui._adapters.cluster.model import BrokerState
-from ktui._tui.actions.page_stack import Location, ScreenName
+from ktui.adapters.cluster.model import BrokerState
+from ktui.tui.actions.page_stack import Location, ScreenName
 from tests.tui.builders import broker, kraft, partition, topic
 from tests.tui.harness import console
 

@@ -6,12 +6,12 @@ from datetime import UTC
 
 import pytest
 
-from ktui._adapters.cluster.events import SourceName
-from ktui._adapters.cluster.model import BrokerState
-from ktui._adapters.problems.model import Problem, ProblemKind, ProblemSubject, Severity
-from ktui._tui.text.times import TimeFormatter
-from ktui._tui.views.problems.related_events import LOOKBACK_S, related_event_lines
-from ktui._widgets.text.cells import plain
+from ktui.adapters.cluster.events import SourceName
+from ktui.adapters.cluster.model import BrokerState
+from ktui.adapters.problems.model import Problem, ProblemKind, ProblemSubject, Severity
+from ktui.tui.text.times import TimeFormatter
+from ktui.tui.views.problems.related_events import LOOKBACK_S, related_event_lines
+from ktui.widgets.text.cells import plain
 from tests.adapters.cluster.clusters import partition
 from tests.adapters.timeline.scripted_cluster import ScriptedCluster, topic, up, without
 from tests.adapters.timeline.small_store import small_memory

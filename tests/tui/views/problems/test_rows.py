@@ -5,21 +5,21 @@ from unittest.mock import Mock
 
 import pytest
 
-from ktui._adapters.cluster.health import PartitionClass
-from ktui._adapters.cluster.model import ReadFailure
-from ktui._adapters.cluster.topics import TopicMap
-from ktui._tui.cells.partition_cells import BrokerStates
-from ktui._tui.lists.partition_health import partitions_in_class
-from ktui._tui.lists.slices import run_steps_sync
-from ktui._tui.text.read_failures import missing_value_text, read_failure_lines
-from ktui._tui.views.problems.rows import (
+from ktui.adapters.cluster.health import PartitionClass
+from ktui.adapters.cluster.model import ReadFailure
+from ktui.adapters.cluster.topics import TopicMap
+from ktui.tui.cells.partition_cells import BrokerStates
+from ktui.tui.lists.partition_health import partitions_in_class
+from ktui.tui.lists.slices import run_steps_sync
+from ktui.tui.text.read_failures import missing_value_text, read_failure_lines
+from ktui.tui.views.problems.rows import (
     COLUMNS,
     PartitionProblemContext,
     PartitionProblemRows,
     UnhealthyPartitions,
     UnhealthyPartitionSearch,
 )
-from ktui._widgets.text.cells import plain
+from ktui.widgets.text.cells import plain
 from tests.tui.builders import (
     NOW,
     kraft,
@@ -70,7 +70,7 @@ def test_partition_problem_row_shows_duration_and_cause() -> None:
 
 def test_unhealthy_partition_search_skips_healthy_topics(monkeypatch: pytest.MonkeyPatch) -> None:
     scan = Mock(wraps=partitions_in_class)
-    monkeypatch.setattr("ktui._tui.views.problems.rows.partitions_in_class", scan)
+    monkeypatch.setattr("ktui.tui.views.problems.rows.partitions_in_class", scan)
     snapshot = large(2_000, 3)
     broken = replace(snapshot.topics.topic_at(700), table=topic("x", [partition(0, [1, 2], [1])]).table)
     found = find(snapshot.topics.updated([broken]))

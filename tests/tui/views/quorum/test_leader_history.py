@@ -1,9 +1,9 @@
 from __future__ import annotations
 
-from ktui._adapters.timeline.event_group import EMPTY_TIMELINE
-from ktui._tui.text.times import TimeFormatter
-from ktui._tui.views.quorum.leader_history import LeaderTerm, leader_history_lines, leader_terms
-from ktui._widgets.text.cells import plain
+from ktui.adapters.timeline.event_group import EMPTY_TIMELINE
+from ktui.tui.text.times import TimeFormatter
+from ktui.tui.views.quorum.leader_history import LeaderTerm, leader_history_lines, leader_terms
+from ktui.widgets.text.cells import plain
 from tests.tui.builders import NOW, small
 from tests.tui.states import no_quorum
 

@@ -2,7 +2,7 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from ktui._adapters.cluster.model import (
+from ktui.adapters.cluster.model import (
     NO_BROKER,
     BrokerState,
     ClusterSnapshot,
@@ -12,11 +12,11 @@ from ktui._adapters.cluster.model import (
     QuorumReplica,
     ReadFailure,
 )
-from ktui._tui.text import quorum_lag
-from ktui._tui.text.times import TimeFormatter
-from ktui._tui.views.brokers import rows as brokers
-from ktui._tui.views.quorum import rows as quorum
-from ktui._widgets.text.cells import TextRun, Tone, plain
+from ktui.tui.text import quorum_lag
+from ktui.tui.text.times import TimeFormatter
+from ktui.tui.views.brokers import rows as brokers
+from ktui.tui.views.quorum import rows as quorum
+from ktui.widgets.text.cells import TextRun, Tone, plain
 from tests.support.broker_faults import NEW_DISK, OLD_DISK, cluster, replaced_voter, replica
 from tests.tui.builders import NOW, kraft, small, without_broker_2, zookeeper
 from tests.tui.builders import quorum as made

@@ -6,8 +6,8 @@ from dataclasses import replace
 from pathlib import Path
 from uuid import UUID
 
-from ktui._adapters.cluster.model import Quorum
-from ktui._adapters.cluster.topic_ids import topic_id_text
+from ktui.adapters.cluster.model import Quorum
+from ktui.adapters.cluster.topic_ids import topic_id_text
 from tests.adapters.changes.in_memory_quorum import InMemoryQuorum
 from tests.support.broker_faults import NEW_DISK, OLD_DISK, cluster, replaced_voter, replica
 from tests.tui.harness import console

@@ -2,16 +2,16 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from ktui._adapters.changes.reassignments.progress import ReassignmentProgress
-from ktui._adapters.changes.reassignments.throttle import ThrottleStatus
-from ktui._tui.views.reassignments.rows import (
+from ktui.adapters.changes.reassignments.progress import ReassignmentProgress
+from ktui.adapters.changes.reassignments.throttle import ThrottleStatus
+from ktui.tui.views.reassignments.rows import (
     COLUMNS,
     CopyRateTracker,
     reassignment_rows,
     summary,
     throttle_remark,
 )
-from ktui._widgets.text.cells import plain
+from ktui.widgets.text.cells import plain
 
 
 def move(copied: int | None, total: int | None = 1000, index: int = 0) -> ReassignmentProgress:

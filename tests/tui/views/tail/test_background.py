@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._adapters.records.tail_snapshot import StopReason, TailState
-from ktui._adapters.records.tail_start import LastRecords
+from ktui.adapters.records.tail_snapshot import StopReason, TailState
+from ktui.adapters.records.tail_start import LastRecords
 from tests.tui.scripted_tail import record
 from tests.tui.views.tailing import publish_tail, screen_of, tail_of
 

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._adapters.records.tail_start import LastRecords, Offset
-from ktui._tui.views.tail.read_options import INITIAL_OFFSETS_BACK
+from ktui.adapters.records.tail_start import LastRecords, Offset
+from ktui.tui.views.tail.read_options import INITIAL_OFFSETS_BACK
 from tests.tui.builders import small
 from tests.tui.group_builders import detail, listed, part, view
 from tests.tui.harness import Console, console

@@ -10,10 +10,10 @@ from pathlib import Path
 
 import pytest
 
-from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.records.decoding.decoder import Decoder
-from ktui._adapters.records.writing.lines import JsonLineParser
-from ktui._tui.views.tail.export import export_records
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.records.decoding.decoder import Decoder
+from ktui.adapters.records.writing.lines import JsonLineParser
+from ktui.tui.views.tail.export import export_records
 from tests.tui.scripted_tail import record
 
 WHOLE = record(1, value=b"x" * 65_536, headers=(("source", b"shop"),))

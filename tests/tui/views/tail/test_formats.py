@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import gzip
 
-from ktui._adapters.common.data_formats import AUTO_FORMATS, DataFormat, RecordFormats
+from ktui.adapters.common.data_formats import AUTO_FORMATS, DataFormat, RecordFormats
 from tests.adapters.records.matching.encoded_values import envelope
 from tests.tui.scripted_tail import Tails, record
 from tests.tui.views.tailing import publish_tail, tail_of

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from ktui._tui.views.tail.json_columns import JsonColumns, choose_columns, parse_json_object
-from ktui._widgets.text.cells import plain
+from ktui.tui.views.tail.json_columns import JsonColumns, choose_columns, parse_json_object
+from ktui.widgets.text.cells import plain
 
 VALUE = '{"id":"k%d","amount":%d.50,"state":"ok","note":"%s"}'
 

@@ -6,11 +6,11 @@ import re
 
 import pytest
 
-from ktui._adapters.common.data_formats import DataFormat, RecordFormats
-from ktui._adapters.records.decoding.decoder import Decoder
-from ktui._tui.text.times import TimeFormatter
-from ktui._tui.views.tail.lines import TailLineFormatter
-from ktui._widgets.text.cells import plain
+from ktui.adapters.common.data_formats import DataFormat, RecordFormats
+from ktui.adapters.records.decoding.decoder import Decoder
+from ktui.tui.text.times import TimeFormatter
+from ktui.tui.views.tail.lines import TailLineFormatter
+from ktui.widgets.text.cells import plain
 from tests.support.records import record
 
 

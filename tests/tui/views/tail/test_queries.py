@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from ktui._adapters.records.tail_spec import TailSpec
-from ktui._tui.views.tail.queries import counting_by
+from ktui.adapters.records.tail_spec import TailSpec
+from ktui.tui.views.tail.queries import counting_by
 
 
 def test_count_command_groups_records_by_key_if_no_field_is_given() -> None:

@@ -2,9 +2,9 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._tui.actions.command import CommandError
-from ktui._tui.views.tail.lines import rate_limit_message
-from ktui._tui.views.tail.read_options import parse_rate_limit
+from ktui.tui.actions.command import CommandError
+from ktui.tui.views.tail.lines import rate_limit_message
+from ktui.tui.views.tail.read_options import parse_rate_limit
 
 
 @pytest.mark.parametrize(

@@ -8,11 +8,11 @@ from pathlib import Path
 
 import pytest
 
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._tui.actions.command import CommandError
-from ktui._tui.application.command_line import parse
-from ktui._tui.exports.new_files import last_export
-from ktui._tui.views.tail import export_matches
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.tui.actions.command import CommandError
+from ktui.tui.application.command_line import parse
+from ktui.tui.exports.new_files import last_export
+from ktui.tui.views.tail import export_matches
 from tests.support.queries import serve_records
 from tests.tui.harness import Console
 from tests.tui.scripted_tail import Tails, record
@@ -134,7 +134,7 @@ async def test_user_is_reminded_of_an_interrupted_record_export_unless_they_canc
 async def test_starting_a_replay_is_refused_while_a_record_export_is_running(
     tails: Tails, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("ktui._tui.application.dispatch.request_replay", lambda *_: asyncio.sleep(0))
+    monkeypatch.setattr("ktui.tui.application.dispatch.request_replay", lambda *_: asyncio.sleep(0))
     async with tail_of(tails) as ui:
         await start_export(ui, tails)
         with pytest.raises(CommandError, match="export is running"):

@@ -5,14 +5,14 @@ from pathlib import Path
 
 import pytest
 
-from ktui._adapters.common.decoded_text import RecordPart
-from ktui._adapters.common.errors import NoResponseError
-from ktui._adapters.common.masking import MaskRule
-from ktui._adapters.common.schema_file import SchemaFile
-from ktui._adapters.records.decoding.decoder import Decoder
-from ktui._adapters.records.decoding.schemas import SchemaRegistry
-from ktui._tui.views.tail.export import export_records
-from ktui._tui.views.tail.record_view import MAX_COPY_LENGTH
+from ktui.adapters.common.decoded_text import RecordPart
+from ktui.adapters.common.errors import NoResponseError
+from ktui.adapters.common.masking import MaskRule
+from ktui.adapters.common.schema_file import SchemaFile
+from ktui.adapters.records.decoding.decoder import Decoder
+from ktui.adapters.records.decoding.schemas import SchemaRegistry
+from ktui.tui.views.tail.export import export_records
+from ktui.tui.views.tail.record_view import MAX_COPY_LENGTH
 from tests.adapters.records.decoding.avro_samples import framed
 from tests.adapters.records.decoding.stub_registry import StubRegistry
 from tests.tui.builders import NOW

@@ -8,14 +8,14 @@ from zlib import crc32
 
 import pytest
 
-from ktui._adapters.changes.executor import ChangeExecutor, ChangePaths
-from ktui._adapters.changes.operations.produce import Produce
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.records.record import Record
-from ktui._adapters.records.resend.lookups import NewerRecords
-from ktui._adapters.records.writing.new_records import NewRecord
-from ktui._tui.dialogs.records import produce_form
-from ktui._tui.views.resend import form
+from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
+from ktui.adapters.changes.operations.produce import Produce
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.records.record import Record
+from ktui.adapters.records.resend.lookups import NewerRecords
+from ktui.adapters.records.writing.new_records import NewRecord
+from ktui.tui.dialogs.records import produce_form
+from ktui.tui.views.resend import form
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.in_memory_dead_letters import InMemoryDeadLetters
 from tests.adapters.changes.keyed_records import KEYS, fill, java

@@ -6,13 +6,13 @@ from collections.abc import Awaitable, Callable
 from concurrent.futures import Future
 from typing import Any, cast
 
-from ktui._adapters.common.errors import NoResponseError
-from ktui._adapters.live.connect import LiveCluster
-from ktui._adapters.records.filters.filter import MATCH_ALL
-from ktui._adapters.records.tail_spec import TailSpec
-from ktui._adapters.records.tail_start import LastRecords
-from ktui._tui.console.feed import FeedPort
-from ktui._tui.views.tail.run import TailRun
+from ktui.adapters.common.errors import NoResponseError
+from ktui.adapters.live.connect import LiveCluster
+from ktui.adapters.records.filters.filter import MATCH_ALL
+from ktui.adapters.records.tail_spec import TailSpec
+from ktui.adapters.records.tail_start import LastRecords
+from ktui.tui.console.feed import FeedPort
+from ktui.tui.views.tail.run import TailRun
 
 
 class ImmediateFeed:

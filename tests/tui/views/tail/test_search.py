@@ -4,13 +4,13 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._adapters.common.decoded_text import RecordPart
-from ktui._adapters.common.masking import MaskRule, Masks
-from ktui._adapters.records.decoding.decoder import Decoder
-from ktui._adapters.records.filters.parser import parse_filter
-from ktui._adapters.records.tail_snapshot import TailState
-from ktui._adapters.records.tail_start import EARLIEST, LastRecords, Since
-from ktui._tui.views.tail.trace_form import LOOKBACK_MS, trace_filters
+from ktui.adapters.common.decoded_text import RecordPart
+from ktui.adapters.common.masking import MaskRule, Masks
+from ktui.adapters.records.decoding.decoder import Decoder
+from ktui.adapters.records.filters.parser import parse_filter
+from ktui.adapters.records.tail_snapshot import TailState
+from ktui.adapters.records.tail_start import EARLIEST, LastRecords, Since
+from ktui.tui.views.tail.trace_form import LOOKBACK_MS, trace_filters
 from tests.tui.lists.sample_topics import LONG, topic
 from tests.tui.scripted_tail import AT_MS, Tails, record
 from tests.tui.views.tailing import publish_tail, tail_of

@@ -6,9 +6,9 @@ from dataclasses import replace
 
 import pytest
 
-from ktui._adapters.common.masking import MaskRule
-from ktui._adapters.records.record import Record
-from ktui._tui.views.tail import record_list
+from ktui.adapters.common.masking import MaskRule
+from ktui.adapters.records.record import Record
+from ktui.tui.views.tail import record_list
 from tests.adapters.records.decoding.avro_samples import framed
 from tests.adapters.records.decoding.stub_registry import StubRegistry
 from tests.tui.builders import SETTINGS, kraft, topic

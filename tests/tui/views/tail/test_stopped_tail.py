@@ -6,11 +6,11 @@ from dataclasses import replace
 
 import pytest
 
-from ktui._adapters.common.errors import ConnectError, ConnectStep
-from ktui._adapters.records.record import Record
-from ktui._adapters.records.tail_snapshot import PartitionPosition, StopReason, TailState
-from ktui._adapters.records.tail_start import StartOffsets
-from ktui._tui.views.tail.view import TailView
+from ktui.adapters.common.errors import ConnectError, ConnectStep
+from ktui.adapters.records.record import Record
+from ktui.adapters.records.tail_snapshot import PartitionPosition, StopReason, TailState
+from ktui.adapters.records.tail_start import StartOffsets
+from ktui.tui.views.tail.view import TailView
 from tests.tui.builders import small
 from tests.tui.harness import Console, console
 from tests.tui.scripted_tail import Tails, record

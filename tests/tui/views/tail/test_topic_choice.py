@@ -6,9 +6,9 @@ from dataclasses import replace
 
 import pytest
 
-from ktui._adapters.rates.snapshot import EMPTY_RATES
-from ktui._tui.lists.cached_order import RESORT_S
-from ktui._tui.views.topics import rows
+from ktui.adapters.rates.snapshot import EMPTY_RATES
+from ktui.tui.lists.cached_order import RESORT_S
+from ktui.tui.views.topics import rows
 from tests.tui.builders import small
 from tests.tui.harness import console
 from tests.tui.rate_builders import busy

@@ -4,10 +4,10 @@ from dataclasses import replace
 
 import pytest
 
-from ktui._adapters.cluster.model import NO_BROKER, ReadFailure
-from ktui._adapters.common.errors import ConnectError, ConnectStep
-from ktui._adapters.records.record import Record
-from ktui._adapters.records.tail_snapshot import (
+from ktui.adapters.cluster.model import NO_BROKER, ReadFailure
+from ktui.adapters.common.errors import ConnectError, ConnectStep
+from ktui.adapters.records.record import Record
+from ktui.adapters.records.tail_snapshot import (
     PartitionerEvidence,
     PartitionPosition,
     StopReason,
@@ -15,9 +15,9 @@ from ktui._adapters.records.tail_snapshot import (
     TailProgress,
     TailState,
 )
-from ktui._adapters.records.tail_start import Earliest, LastRecords, Since
-from ktui._tui.actions.page_stack import Location, ScreenName
-from ktui._tui.views.tail.read_options import INITIAL_OFFSETS_BACK, KEY_SEARCH_OFFSETS_BACK
+from ktui.adapters.records.tail_start import Earliest, LastRecords, Since
+from ktui.tui.actions.page_stack import Location, ScreenName
+from ktui.tui.views.tail.read_options import INITIAL_OFFSETS_BACK, KEY_SEARCH_OFFSETS_BACK
 from tests.tui.builders import NOW, small
 from tests.tui.harness import console
 from tests.tui.scripted_tail import EVIDENCE, Tails, record

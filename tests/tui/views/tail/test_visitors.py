@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._adapters.common.decoded_text import RecordPart
-from ktui._adapters.common.masking import MaskRule
-from ktui._tui.actions.paths import location_path
+from ktui.adapters.common.decoded_text import RecordPart
+from ktui.adapters.common.masking import MaskRule
+from ktui.tui.actions.paths import location_path
 from tests.tui.views.tailing import screen_of, tail_of
 
 MASKED_KEYS = (MaskRule("orders", part=RecordPart.KEY),)

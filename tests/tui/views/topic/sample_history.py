@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-from ktui._adapters.timeline.entries import TimelineEntry
-from ktui._adapters.timeline.event_group import TimelineSnapshot
-from ktui._tui.lists.name_filter import NameFilter
-from ktui._tui.lists.slices import run_steps_sync
-from ktui._tui.views.topic.history_rows import HistorySearch, describe_entry_cause
+from ktui.adapters.timeline.entries import TimelineEntry
+from ktui.adapters.timeline.event_group import TimelineSnapshot
+from ktui.tui.lists.name_filter import NameFilter
+from ktui.tui.lists.slices import run_steps_sync
+from ktui.tui.views.topic.history_rows import HistorySearch, describe_entry_cause
 
 
 def history(timeline: TimelineSnapshot, topic: str) -> list[tuple[TimelineEntry, str]]:

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from typing import Final
 
-from ktui._adapters.records.key_stats.model import KeyShare, KeyStats, Percentiles, Skew, SkewCause
-from ktui._adapters.records.record import Record, TimestampType
+from ktui.adapters.records.key_stats.model import KeyShare, KeyStats, Percentiles, Skew, SkewCause
+from ktui.adapters.records.record import Record, TimestampType
 
 
 def shares(*keys: bytes) -> tuple[KeyShare, ...]:

@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from ktui._adapters.client.requests.describe_producers import ActiveProducer
-from ktui._adapters.client.requests.transactions import Transaction
-from ktui._adapters.polling.topic_producers import TopicProducer
-from ktui._adapters.transactions.verdict import TransactionStatus, TransactionVerdict
+from ktui.adapters.client.requests.describe_producers import ActiveProducer
+from ktui.adapters.client.requests.transactions import Transaction
+from ktui.adapters.polling.topic_producers import TopicProducer
+from ktui.adapters.transactions.verdict import TransactionStatus, TransactionVerdict
 from tests.tui.builders import NOW
 
 AT_MS = round(NOW * 1000)

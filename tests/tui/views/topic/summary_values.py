@@ -5,7 +5,7 @@ from __future__ import annotations
 from types import SimpleNamespace
 from typing import Any
 
-from ktui._adapters.client.requests.config_values import ConfigSource, ConfigValue
+from ktui.adapters.client.requests.config_values import ConfigSource, ConfigValue
 
 
 def value(name: str, text: str | None, source: ConfigSource, *, secret: bool = False) -> ConfigValue:

@@ -4,13 +4,13 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._adapters.cluster.model import Mode
-from ktui._adapters.timeline.event_group import TimelineSnapshot
-from ktui._tui.lists.name_filter import NameFilter
-from ktui._tui.lists.slices import run_steps_sync
-from ktui._tui.text.events import describe_entry, summarize_event_group
-from ktui._tui.views.events.rows import EventGroupFilter
-from ktui._tui.views.topic import history_rows
+from ktui.adapters.cluster.model import Mode
+from ktui.adapters.timeline.event_group import TimelineSnapshot
+from ktui.tui.lists.name_filter import NameFilter
+from ktui.tui.lists.slices import run_steps_sync
+from ktui.tui.text.events import describe_entry, summarize_event_group
+from ktui.tui.views.events.rows import EventGroupFilter
+from ktui.tui.views.topic import history_rows
 from tests.adapters.timeline.sample_events import one
 from tests.adapters.timeline.scripted_cluster import POLL, ScriptedCluster
 from tests.tui.views.topic.sample_history import history

@@ -10,15 +10,15 @@ from typing import Any, Final
 
 import pytest
 
-from ktui._adapters.common.decoded_text import RecordPart
-from ktui._adapters.common.errors import AdapterError, AuthorizationError
-from ktui._adapters.common.masking import MaskRule
-from ktui._adapters.polling import topic_details
-from ktui._adapters.polling.topic_details import TopicDetails
-from ktui._adapters.records.filters.parser import parse_filter
-from ktui._adapters.records.key_stats import sampler
-from ktui._adapters.records.key_stats.model import KeyStats
-from ktui._tui.actions.page_stack import Location, ScreenName
+from ktui.adapters.common.decoded_text import RecordPart
+from ktui.adapters.common.errors import AdapterError, AuthorizationError
+from ktui.adapters.common.masking import MaskRule
+from ktui.adapters.polling import topic_details
+from ktui.adapters.polling.topic_details import TopicDetails
+from ktui.adapters.records.filters.parser import parse_filter
+from ktui.adapters.records.key_stats import sampler
+from ktui.adapters.records.key_stats.model import KeyStats
+from ktui.tui.actions.page_stack import Location, ScreenName
 from tests.adapters.records.decoding.stub_registry import StubRegistry
 from tests.tui.builders import small, without_broker_2
 from tests.tui.harness import Console, console

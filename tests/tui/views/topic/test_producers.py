@@ -8,13 +8,13 @@ from typing import Any
 
 import pytest
 
-from ktui._adapters.client.requests.describe_producers import ActiveProducer
-from ktui._adapters.common.errors import AdapterError, NotSupportedError
-from ktui._adapters.polling import topic_details, topic_producers
-from ktui._adapters.polling.topic_details import TopicDetails
-from ktui._adapters.polling.topic_producers import TopicProducers
-from ktui._adapters.transactions.verdict import TransactionStatus, TransactionVerdict
-from ktui._tui.actions.page_stack import Location, ScreenName
+from ktui.adapters.client.requests.describe_producers import ActiveProducer
+from ktui.adapters.common.errors import AdapterError, NotSupportedError
+from ktui.adapters.polling import topic_details, topic_producers
+from ktui.adapters.polling.topic_details import TopicDetails
+from ktui.adapters.polling.topic_producers import TopicProducers
+from ktui.adapters.transactions.verdict import TransactionStatus, TransactionVerdict
+from ktui.tui.actions.page_stack import Location, ScreenName
 from tests.tui.builders import small
 from tests.tui.harness import Console, console
 from tests.tui.views.topic.sample_producers import AT_MS, WRITER

@@ -2,14 +2,14 @@ from __future__ import annotations
 
 from typing import Any
 
-from ktui._adapters.client.requests.config_values import ConfigSource
-from ktui._adapters.cluster.topics import TopicSettings
-from ktui._adapters.polling.topic_details import TopicDetails
-from ktui._tui.text import setting_rows as configuration
-from ktui._tui.views.partitions.rows import PartitionRowContext
-from ktui._tui.views.topic.partition_rows import COLUMNS, TopicPartitionRows
-from ktui._tui.views.topic.summary import summary_lines, title
-from ktui._widgets.text.cells import plain
+from ktui.adapters.client.requests.config_values import ConfigSource
+from ktui.adapters.cluster.topics import TopicSettings
+from ktui.adapters.polling.topic_details import TopicDetails
+from ktui.tui.text import setting_rows as configuration
+from ktui.tui.views.partitions.rows import PartitionRowContext
+from ktui.tui.views.topic.partition_rows import COLUMNS, TopicPartitionRows
+from ktui.tui.views.topic.summary import summary_lines, title
+from ktui.widgets.text.cells import plain
 from tests.tui.builders import kraft, partition, small, topic
 from tests.tui.views.topic.summary_values import value
 

@@ -7,10 +7,10 @@ from unittest.mock import AsyncMock
 
 import pytest
 
-from ktui._adapters.polling import topic_details
-from ktui._adapters.topic_users import quick
-from ktui._adapters.topic_users.model import Check, Gap, Role, TopicUser, TopicUsers, UserKind
-from ktui._tui.actions.page_stack import Location, ScreenName
+from ktui.adapters.polling import topic_details
+from ktui.adapters.topic_users import quick
+from ktui.adapters.topic_users.model import Check, Gap, Role, TopicUser, TopicUsers, UserKind
+from ktui.tui.actions.page_stack import Location, ScreenName
 from tests.tui.builders import small
 from tests.tui.harness import console
 

@@ -2,16 +2,16 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from ktui._adapters.cluster.model import ReadFailure
-from ktui._adapters.connectors.model import FAILED, Connector, ConnectorsSnapshot
-from ktui._adapters.groups.model import GroupDetail, LagStatus
-from ktui._adapters.groups.snapshot import EMPTY_GROUPS, GroupsSnapshot
-from ktui._adapters.problems.model import Problem, ProblemKind, ProblemSubject, Severity
-from ktui._adapters.problems.tracker import ProblemsSnapshot
-from ktui._tui.lists.slices import run_steps_sync
-from ktui._tui.views.topics.consumers import BATCH_SIZE, ConsumerIndex, ConsumerIndexer, has_all_group_offsets
-from ktui._widgets.text.cells import plain
-from ktui._widgets.text.fitting import cut_line
+from ktui.adapters.cluster.model import ReadFailure
+from ktui.adapters.connectors.model import FAILED, Connector, ConnectorsSnapshot
+from ktui.adapters.groups.model import GroupDetail, LagStatus
+from ktui.adapters.groups.snapshot import EMPTY_GROUPS, GroupsSnapshot
+from ktui.adapters.problems.model import Problem, ProblemKind, ProblemSubject, Severity
+from ktui.adapters.problems.tracker import ProblemsSnapshot
+from ktui.tui.lists.slices import run_steps_sync
+from ktui.tui.views.topics.consumers import BATCH_SIZE, ConsumerIndex, ConsumerIndexer, has_all_group_offsets
+from ktui.widgets.text.cells import plain
+from ktui.widgets.text.fitting import cut_line
 from tests.tui.builders import NOW, topic
 from tests.tui.group_builders import detail, listed, part, view
 

@@ -6,10 +6,10 @@ from dataclasses import replace
 
 import pytest
 
-from ktui._adapters.changes.admin import TopicDefaults
-from ktui._adapters.changes.topic_spec import CreateTopic
-from ktui._adapters.cluster.model import DiskSizes, LogDirUsage
-from ktui._tui.views.topics.create_topic import CreateTopicForm
+from ktui.adapters.changes.admin import TopicDefaults
+from ktui.adapters.changes.topic_spec import CreateTopic
+from ktui.adapters.cluster.model import DiskSizes, LogDirUsage
+from ktui.tui.views.topics.create_topic import CreateTopicForm
 from tests.tui.builders import small, without_broker_2
 from tests.tui.harness import Console, console
 

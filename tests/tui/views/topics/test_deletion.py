@@ -4,14 +4,14 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
-from ktui._adapters.changes.change import ChangeSubject, Confirmation
-from ktui._adapters.changes.guard import GuardName, GuardRefusal
-from ktui._adapters.changes.plan import ChangeOutcome, ChangePlan, OutcomeState, TopicImpact
-from ktui._adapters.changes.topic_spec import DeleteTopic
-from ktui._adapters.changes.topics.definition import TopicDefinition
-from ktui._compat.retired.views import deletion_lines
-from ktui._tui.dialogs.change_plan import outcome_lines, plan_lines
-from ktui._widgets.text.cells import plain
+from ktui.adapters.changes.change import ChangeSubject, Confirmation
+from ktui.adapters.changes.guard import GuardName, GuardRefusal
+from ktui.adapters.changes.plan import ChangeOutcome, ChangePlan, OutcomeState, TopicImpact
+from ktui.adapters.changes.topic_spec import DeleteTopic
+from ktui.adapters.changes.topics.definition import TopicDefinition
+from ktui.tui.dialogs.change_plan import outcome_lines, plan_lines
+from ktui.widgets.text.cells import plain
+from tests.support.leftovers.views import deletion_lines
 from tests.tui.builders import small
 
 NOW = 1_000_000.0

@@ -3,17 +3,17 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 
-from ktui._adapters.cluster.topics import Topic
-from ktui._adapters.connectors.model import FAILED, Connector, ConnectorsSnapshot
-from ktui._adapters.groups.model import LagStatus
-from ktui._adapters.problems.model import Problem, ProblemKind, ProblemSubject, Severity
-from ktui._adapters.problems.tracker import ProblemsSnapshot
-from ktui._tui.cells.partition_cells import BrokerStates
-from ktui._tui.cells.rates import RateRenderer
-from ktui._tui.lists.slices import run_steps_sync
-from ktui._tui.views.topics.consumers import ConsumerIndexer
-from ktui._tui.views.topics.details import MAX_UNHEALTHY_SCANNED, TopicDetailContext, topic_lines
-from ktui._widgets.text.cells import plain
+from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.connectors.model import FAILED, Connector, ConnectorsSnapshot
+from ktui.adapters.groups.model import LagStatus
+from ktui.adapters.problems.model import Problem, ProblemKind, ProblemSubject, Severity
+from ktui.adapters.problems.tracker import ProblemsSnapshot
+from ktui.tui.cells.partition_cells import BrokerStates
+from ktui.tui.cells.rates import RateRenderer
+from ktui.tui.lists.slices import run_steps_sync
+from ktui.tui.views.topics.consumers import ConsumerIndexer
+from ktui.tui.views.topics.details import MAX_UNHEALTHY_SCANNED, TopicDetailContext, topic_lines
+from ktui.widgets.text.cells import plain
 from tests.tui.builders import partition, topic
 from tests.tui.group_builders import detail, listed, part, view
 from tests.tui.rate_builders import busy

@@ -8,12 +8,12 @@ from typing import Any
 
 import pytest
 
-from ktui._adapters.cluster.topics import Topic
-from ktui._adapters.common.errors import NotSupportedError
-from ktui._adapters.polling import last_writes
-from ktui._adapters.rates.sampling.idle_topics import sample_cost_bytes
-from ktui._tui.views.last_write_sweep import BUDGET_SHARE
-from ktui._tui.views.last_writes import MIN_INTERVAL_S, UNSUPPORTED_RETRY_S
+from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.common.errors import NotSupportedError
+from ktui.adapters.polling import last_writes
+from ktui.adapters.rates.sampling.idle_topics import sample_cost_bytes
+from ktui.tui.views.last_write_sweep import BUDGET_SHARE
+from ktui.tui.views.last_writes import MIN_INTERVAL_S, UNSUPPORTED_RETRY_S
 from tests.tui.builders import NOW, large, small
 from tests.tui.harness import console
 from tests.tui.rate_builders import rates

@@ -6,9 +6,9 @@ import re
 
 import pytest
 
-from ktui._tui.cells.rates import message_rate_column
-from ktui._tui.cells.response_times import response_column
-from ktui._tui.cells.row_order import starts_descending
+from ktui.tui.cells.rates import message_rate_column
+from ktui.tui.cells.response_times import response_column
+from ktui.tui.cells.row_order import starts_descending
 from tests.support.naming import LONG_NAMINGS, changelog
 from tests.tui.builders import kraft, topic, without_broker_2
 from tests.tui.harness import console

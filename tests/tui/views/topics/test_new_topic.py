@@ -4,12 +4,12 @@ from dataclasses import replace
 
 import pytest
 
-from ktui._adapters.changes.admin import TopicDefaults
-from ktui._adapters.changes.topics.create_fields import BROKERS_DEFAULT, parse_duration
-from ktui._adapters.cluster.model import Mode
-from ktui._adapters.common.errors import ConfigError
-from ktui._tui.views.topics import create_topic
-from ktui._tui.views.topics.new_topic import check, parse_topic_form
+from ktui.adapters.changes.admin import TopicDefaults
+from ktui.adapters.changes.topics.create_fields import BROKERS_DEFAULT, parse_duration
+from ktui.adapters.cluster.model import Mode
+from ktui.adapters.common.errors import ConfigError
+from ktui.tui.views.topics import create_topic
+from ktui.tui.views.topics.new_topic import check, parse_topic_form
 from tests.tui.builders import kraft, small, topic, without_broker_2
 
 GOOD = {

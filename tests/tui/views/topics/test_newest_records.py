@@ -4,12 +4,12 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._adapters.client.connections.gate.activity import current_activity
-from ktui._adapters.cluster.topics import Topic
-from ktui._adapters.common.errors import AuthorizationError
-from ktui._adapters.common.masking import MaskRule
-from ktui._adapters.records.reading import newest
-from ktui._tui.views import last_writes
+from ktui.adapters.client.connections.gate.activity import current_activity
+from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.common.errors import AuthorizationError
+from ktui.adapters.common.masking import MaskRule
+from ktui.adapters.records.reading import newest
+from ktui.tui.views import last_writes
 from tests.tui.builders import small
 from tests.tui.harness import console
 from tests.tui.scripted_tail import record

@@ -4,16 +4,16 @@ from dataclasses import replace
 
 import pytest
 
-from ktui._adapters.cluster.topics import TopicMap, TopicSettings
-from ktui._adapters.live.problem_detector import ProblemDetector
-from ktui._adapters.problems.tracker import ProblemsSnapshot
-from ktui._tui.cells.rates import RateRenderer
-from ktui._tui.lists.ordering import have_same_names
-from ktui._tui.lists.slices import run_steps_sync
-from ktui._tui.lists.topic_order import sort_topics
-from ktui._tui.views.topics import rows
-from ktui._widgets.tables.columns import lay_out
-from ktui._widgets.text.cells import ColumnSpec, plain
+from ktui.adapters.cluster.topics import TopicMap, TopicSettings
+from ktui.adapters.live.problem_detector import ProblemDetector
+from ktui.adapters.problems.tracker import ProblemsSnapshot
+from ktui.tui.cells.rates import RateRenderer
+from ktui.tui.lists.ordering import have_same_names
+from ktui.tui.lists.slices import run_steps_sync
+from ktui.tui.lists.topic_order import sort_topics
+from ktui.tui.views.topics import rows
+from ktui.widgets.tables.columns import lay_out
+from ktui.widgets.text.cells import ColumnSpec, plain
 from tests.tui.builders import DAY_MS, NOW, SETTINGS, kraft, large, partition, small, topic, without_broker_2
 from tests.tui.rate_builders import busy
 

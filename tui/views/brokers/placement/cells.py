@@ -12,12 +12,12 @@ from collections.abc import Collection, Iterable
 from itertools import groupby
 from typing import Final, NamedTuple
 
-from ktui._adapters.common.formats import counted
-from ktui._tui.cells.partition_cells import GONE, LAGS, SILENT
-from ktui._tui.text.formats import number
-from ktui._tui.views.brokers.placement.replicas import Role
-from ktui._widgets.text.cells import Line, TextRun, Tone
-from ktui._widgets.text.fitting import cell_width
+from ktui.adapters.common.formats import counted
+from ktui.tui.cells.partition_cells import GONE, LAGS, SILENT
+from ktui.tui.text.formats import number
+from ktui.tui.views.brokers.placement.replicas import Role
+from ktui.widgets.text.cells import Line, TextRun, Tone
+from ktui.widgets.text.fitting import cell_width
 
 
 class Style(NamedTuple):

@@ -6,17 +6,17 @@ from collections.abc import Iterator, Mapping, Sequence
 from itertools import groupby
 from typing import Final, NamedTuple
 
-from ktui._adapters.cluster.model import Broker, ClusterSnapshot
-from ktui._adapters.cluster.problems.node_states import NodeHealth, broker_health
-from ktui._adapters.common.formats import counted
-from ktui._adapters.problems.model import Problem
-from ktui._frozen import frozen
-from ktui._tui.text.node_states import node_symbol
-from ktui._tui.text.sanitise import safe
-from ktui._widgets.tables.columns import GAP
-from ktui._widgets.tables.table_lines import GUTTER
-from ktui._widgets.text.cells import Align, ColumnSpec, Line, TextRun, Tone
-from ktui._widgets.text.fitting import text_width
+from ktui.adapters.cluster.model import Broker, ClusterSnapshot
+from ktui.adapters.cluster.problems.node_states import NodeHealth, broker_health
+from ktui.adapters.common.formats import counted
+from ktui.adapters.problems.model import Problem
+from ktui.frozen import frozen
+from ktui.tui.text.node_states import node_symbol
+from ktui.tui.text.sanitise import safe
+from ktui.widgets.tables.columns import GAP
+from ktui.widgets.tables.table_lines import GUTTER
+from ktui.widgets.text.cells import Align, ColumnSpec, Line, TextRun, Tone
+from ktui.widgets.text.fitting import text_width
 
 DIVIDER: Final = TextRun("│", Tone.RULE)
 _MIN_CELL: Final = 3

@@ -9,34 +9,34 @@ from typing import Final
 from textual import on
 from textual.containers import Vertical
 
-from ktui._adapters.common.steps import Steps
-from ktui._tui.actions.page_stack import Location, ScreenName
-from ktui._tui.cells.partition_cells import BrokerStates
-from ktui._tui.console.state import ConsoleState
-from ktui._tui.lists.empty_result import explain_empty_result
-from ktui._tui.lists.matching import Matcher
-from ktui._tui.lists.name_filter import NameFilter
-from ktui._tui.lists.query import Query
-from ktui._tui.lists.rebuild import IncrementalRebuilder
-from ktui._tui.lists.selection import TopicSelector
-from ktui._tui.subject import Kind
-from ktui._tui.text.partition_states import topic_state_text
-from ktui._tui.text.sanitise import safe
-from ktui._tui.views.brokers.placement import cells
-from ktui._tui.views.brokers.placement.columns import BrokerColumn, Layout, choose_layout
-from ktui._tui.views.brokers.placement.replicas import Role, count_cluster
-from ktui._tui.views.brokers.placement.rows import MapInput, PlacementRows, WorstFirst
-from ktui._tui.views.detailed_table import heading
-from ktui._tui.views.messages import Navigate
-from ktui._widgets.lines.lines_panel import LinesPanel
-from ktui._widgets.tables.big_table import BigTable
-from ktui._widgets.tables.columns import GAP
-from ktui._widgets.tables.grid import Grid
-from ktui._widgets.tables.names import title_with_prefix
-from ktui._widgets.tables.table_lines import GUTTER
-from ktui._widgets.text.cells import Line, TextRun, Tone, plain
-from ktui._widgets.text.fitting import cell_width, cut, fit
-from ktui._widgets.text.names_in_text import label_name
+from ktui.adapters.common.steps import Steps
+from ktui.tui.actions.page_stack import Location, ScreenName
+from ktui.tui.cells.partition_cells import BrokerStates
+from ktui.tui.console.state import ConsoleState
+from ktui.tui.lists.empty_result import explain_empty_result
+from ktui.tui.lists.matching import Matcher
+from ktui.tui.lists.name_filter import NameFilter
+from ktui.tui.lists.query import Query
+from ktui.tui.lists.rebuild import IncrementalRebuilder
+from ktui.tui.lists.selection import TopicSelector
+from ktui.tui.subject import Kind
+from ktui.tui.text.partition_states import topic_state_text
+from ktui.tui.text.sanitise import safe
+from ktui.tui.views.brokers.placement import cells
+from ktui.tui.views.brokers.placement.columns import BrokerColumn, Layout, choose_layout
+from ktui.tui.views.brokers.placement.replicas import Role, count_cluster
+from ktui.tui.views.brokers.placement.rows import MapInput, PlacementRows, WorstFirst
+from ktui.tui.views.detailed_table import heading
+from ktui.tui.views.messages import Navigate
+from ktui.widgets.lines.lines_panel import LinesPanel
+from ktui.widgets.tables.big_table import BigTable
+from ktui.widgets.tables.columns import GAP
+from ktui.widgets.tables.grid import Grid
+from ktui.widgets.tables.names import title_with_prefix
+from ktui.widgets.tables.table_lines import GUTTER
+from ktui.widgets.text.cells import Line, TextRun, Tone, plain
+from ktui.widgets.text.fitting import cell_width, cut, fit
+from ktui.widgets.text.names_in_text import label_name
 
 _SCROLLBAR_WIDTH: Final = 1
 _RULE_ENDS: Final = 8

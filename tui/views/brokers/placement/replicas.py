@@ -7,12 +7,12 @@ from collections.abc import Iterator, Mapping
 from enum import IntEnum
 from typing import Final, TypeAlias
 
-from ktui._adapters.cluster.displaced_leaders import has_displaced_leader
-from ktui._adapters.cluster.model import ClusterSnapshot
-from ktui._adapters.cluster.partitions import Column, Partition, column, partition_at
-from ktui._adapters.cluster.topics import Topic
-from ktui._adapters.common.steps import Steps
-from ktui._tui.cells.partition_cells import BrokerStates, ReplicaState, replica_state
+from ktui.adapters.cluster.displaced_leaders import has_displaced_leader
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.cluster.partitions import Column, Partition, column, partition_at
+from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.common.steps import Steps
+from ktui.tui.cells.partition_cells import BrokerStates, ReplicaState, replica_state
 
 _PARTITIONS_PER_STEP: Final = 50
 

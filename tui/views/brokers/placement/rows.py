@@ -7,26 +7,26 @@ from collections import Counter
 from collections.abc import Hashable, Sequence
 from typing import Final, NamedTuple, TypeAlias
 
-from ktui._adapters.cluster.partition_states import State, summarize_topic
-from ktui._adapters.cluster.partitions import partitions
-from ktui._adapters.cluster.problems.stalls import Stalls
-from ktui._adapters.cluster.topics import Topic, TopicChunk, TopicMap
-from ktui._adapters.common.formats import counted
-from ktui._adapters.common.steps import Steps, sorted_in_steps
-from ktui._tui.cells.names import topic_names
-from ktui._tui.cells.partition_cells import BrokerStates
-from ktui._tui.lists.slices import run_steps_sync
-from ktui._tui.text.partition_states import topic_state_text
-from ktui._tui.text.sanitise import safe
-from ktui._tui.views.brokers.placement import cells
-from ktui._tui.views.brokers.placement.columns import Layout
-from ktui._tui.views.brokers.placement.replicas import Role, RolesByBroker, count_topic, partition_roles
-from ktui._widgets.tables.names import NamedRows, NameParts
-from ktui._widgets.tables.rows import Row
-from ktui._widgets.text.cells import Line, TextRun, Tone
-from ktui._widgets.text.fitting import fit
-from ktui._widgets.text.labels import Labels
-from ktui._widgets.text.name_index import NameIndex
+from ktui.adapters.cluster.partition_states import State, summarize_topic
+from ktui.adapters.cluster.partitions import partitions
+from ktui.adapters.cluster.problems.stalls import Stalls
+from ktui.adapters.cluster.topics import Topic, TopicChunk, TopicMap
+from ktui.adapters.common.formats import counted
+from ktui.adapters.common.steps import Steps, sorted_in_steps
+from ktui.tui.cells.names import topic_names
+from ktui.tui.cells.partition_cells import BrokerStates
+from ktui.tui.lists.slices import run_steps_sync
+from ktui.tui.text.partition_states import topic_state_text
+from ktui.tui.text.sanitise import safe
+from ktui.tui.views.brokers.placement import cells
+from ktui.tui.views.brokers.placement.columns import Layout
+from ktui.tui.views.brokers.placement.replicas import Role, RolesByBroker, count_topic, partition_roles
+from ktui.widgets.tables.names import NamedRows, NameParts
+from ktui.widgets.tables.rows import Row
+from ktui.widgets.text.cells import Line, TextRun, Tone
+from ktui.widgets.text.fitting import fit
+from ktui.widgets.text.labels import Labels
+from ktui.widgets.text.name_index import NameIndex
 
 ALL_TOPICS: Final = ("all topics",)
 """The key of the row of totals. The key of any other row is its topic's name."""

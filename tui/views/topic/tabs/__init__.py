@@ -8,14 +8,14 @@ from __future__ import annotations
 
 from typing import Final
 
-from ktui._tui.views.topic.tabs.access import AccessTab
-from ktui._tui.views.topic.tabs.configuration import ConfigurationTab
-from ktui._tui.views.topic.tabs.groups import GroupsTab
-from ktui._tui.views.topic.tabs.history import HistoryTab
-from ktui._tui.views.topic.tabs.keys import KeysTab
-from ktui._tui.views.topic.tabs.partitions import PartitionsTab
-from ktui._tui.views.topic.tabs.producers import ProducersTab
-from ktui._tui.views.topic.tabs.tab import TabContext, TopicTab
+from ktui.tui.views.topic.tabs.access import AccessTab
+from ktui.tui.views.topic.tabs.configuration import ConfigurationTab
+from ktui.tui.views.topic.tabs.groups import GroupsTab
+from ktui.tui.views.topic.tabs.history import HistoryTab
+from ktui.tui.views.topic.tabs.keys import KeysTab
+from ktui.tui.views.topic.tabs.partitions import PartitionsTab
+from ktui.tui.views.topic.tabs.producers import ProducersTab
+from ktui.tui.views.topic.tabs.tab import TabContext, TopicTab
 
 TABS: Final[tuple[type[TopicTab], ...]] = (
     PartitionsTab,

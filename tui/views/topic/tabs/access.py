@@ -5,22 +5,22 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, Final
 
-from ktui._adapters.acls.hosts import cluster_supports_cidr
-from ktui._adapters.acls.indirect_grants import indirect_grants
-from ktui._adapters.acls.model import AclEntry
-from ktui._adapters.acls.queries import fetch_acls, has_no_authorizer
-from ktui._adapters.cluster.model import ReadFailure
-from ktui._adapters.cluster.topics import Topic
-from ktui._tui.text.sanitise import safe
-from ktui._tui.views.acls import rows as acl_rows
-from ktui._tui.views.periodic_reader import PeriodicReader
-from ktui._tui.views.topic.tabs.tab import TabContext, TopicTab
-from ktui._widgets.forms.confirm import Notice
-from ktui._widgets.tables.rows import EMPTY_MODEL, TupleModel
-from ktui._widgets.text.cells import Line
+from ktui.adapters.acls.hosts import cluster_supports_cidr
+from ktui.adapters.acls.indirect_grants import indirect_grants
+from ktui.adapters.acls.model import AclEntry
+from ktui.adapters.acls.queries import fetch_acls, has_no_authorizer
+from ktui.adapters.cluster.model import ReadFailure
+from ktui.adapters.cluster.topics import Topic
+from ktui.tui.text.sanitise import safe
+from ktui.tui.views.acls import rows as acl_rows
+from ktui.tui.views.periodic_reader import PeriodicReader
+from ktui.tui.views.topic.tabs.tab import TabContext, TopicTab
+from ktui.widgets.forms.confirm import Notice
+from ktui.widgets.tables.rows import EMPTY_MODEL, TupleModel
+from ktui.widgets.text.cells import Line
 
 if TYPE_CHECKING:
-    from ktui._adapters.live.connect import LiveCluster
+    from ktui.adapters.live.connect import LiveCluster
 
 PERIOD_S: Final = 5.0
 

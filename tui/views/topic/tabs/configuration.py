@@ -4,14 +4,14 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from ktui._adapters.cluster.model import ReadFailure
-from ktui._adapters.cluster.topics import Topic
-from ktui._tui.actions.selection import Selection
-from ktui._tui.text import setting_rows as configuration
-from ktui._tui.text.sanitise import safe
-from ktui._tui.views.topic.tabs.tab import TopicTab, age_note
-from ktui._widgets.tables.rows import EMPTY_MODEL, TupleModel
-from ktui._widgets.text.cells import Line
+from ktui.adapters.cluster.model import ReadFailure
+from ktui.adapters.cluster.topics import Topic
+from ktui.tui.actions.selection import Selection
+from ktui.tui.text import setting_rows as configuration
+from ktui.tui.text.sanitise import safe
+from ktui.tui.views.topic.tabs.tab import TopicTab, age_note
+from ktui.widgets.tables.rows import EMPTY_MODEL, TupleModel
+from ktui.widgets.text.cells import Line
 
 
 class ConfigurationTab(TopicTab):
@@ -49,8 +49,8 @@ class ConfigurationTab(TopicTab):
 
     def open_row(self) -> None:
         """Show the details of the config under the cursor."""
-        from ktui._adapters.changes.topics.configs import ConfigOwner
-        from ktui._tui.dialogs.config_details import ConfigDetails
+        from ktui.adapters.changes.topics.configs import ConfigOwner
+        from ktui.tui.dialogs.config_details import ConfigDetails
 
         details = self.context.details.details
         for value in (details and details.configs) or ():

@@ -4,17 +4,17 @@ from __future__ import annotations
 
 from collections.abc import Hashable, Sequence
 
-from ktui._adapters.cluster.model import ReadFailure
-from ktui._adapters.cluster.topics import Topic
-from ktui._adapters.groups.snapshot import EMPTY_GROUPS, GroupInterest
-from ktui._tui.actions.page_stack import Location, ScreenName
-from ktui._tui.subject import Kind, Subject, subject_of
-from ktui._tui.text.formats import number
-from ktui._tui.views.messages import Navigate
-from ktui._tui.views.topic import group_rows as rows
-from ktui._tui.views.topic.tabs.tab import TopicTab
-from ktui._widgets.tables.rows import EMPTY_MODEL, TupleModel
-from ktui._widgets.text.cells import Line, TextRun, Tone
+from ktui.adapters.cluster.model import ReadFailure
+from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.groups.snapshot import EMPTY_GROUPS, GroupInterest
+from ktui.tui.actions.page_stack import Location, ScreenName
+from ktui.tui.subject import Kind, Subject, subject_of
+from ktui.tui.text.formats import number
+from ktui.tui.views.messages import Navigate
+from ktui.tui.views.topic import group_rows as rows
+from ktui.tui.views.topic.tabs.tab import TopicTab
+from ktui.widgets.tables.rows import EMPTY_MODEL, TupleModel
+from ktui.widgets.text.cells import Line, TextRun, Tone
 
 
 class GroupsTab(TopicTab):

@@ -4,23 +4,23 @@ from __future__ import annotations
 
 from collections.abc import Hashable
 
-from ktui._adapters.cluster.topics import Topic
-from ktui._adapters.common.steps import Steps
-from ktui._adapters.timeline.event_group import EMPTY_TIMELINE
-from ktui._tui.actions.page_stack import Location, ScreenName
-from ktui._tui.console.saved.history import TimelineWithHistory
-from ktui._tui.lists.name_filter import NameFilter
-from ktui._tui.lists.query import Query
-from ktui._tui.lists.rebuild import IncrementalRebuilder
-from ktui._tui.subject import Kind, Subject, subject_of
-from ktui._tui.text.events import describe_entry
-from ktui._tui.views.events.rows import EventTimeFormat
-from ktui._tui.views.events.subjects import entry_subject
-from ktui._tui.views.messages import Navigate
-from ktui._tui.views.topic import history_rows as topic_history
-from ktui._tui.views.topic.tabs.tab import TabContext, TopicTab
-from ktui._widgets.tables.rows import EMPTY_MODEL
-from ktui._widgets.text.cells import Line, TextRun, Tone
+from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.common.steps import Steps
+from ktui.adapters.timeline.event_group import EMPTY_TIMELINE
+from ktui.tui.actions.page_stack import Location, ScreenName
+from ktui.tui.console.saved.history import TimelineWithHistory
+from ktui.tui.lists.name_filter import NameFilter
+from ktui.tui.lists.query import Query
+from ktui.tui.lists.rebuild import IncrementalRebuilder
+from ktui.tui.subject import Kind, Subject, subject_of
+from ktui.tui.text.events import describe_entry
+from ktui.tui.views.events.rows import EventTimeFormat
+from ktui.tui.views.events.subjects import entry_subject
+from ktui.tui.views.messages import Navigate
+from ktui.tui.views.topic import history_rows as topic_history
+from ktui.tui.views.topic.tabs.tab import TabContext, TopicTab
+from ktui.widgets.tables.rows import EMPTY_MODEL
+from ktui.widgets.text.cells import Line, TextRun, Tone
 
 
 class HistoryTab(TopicTab):

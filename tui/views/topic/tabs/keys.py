@@ -7,28 +7,28 @@ from functools import cached_property
 from math import inf
 from typing import TYPE_CHECKING, Final
 
-from ktui._adapters.cluster.model import ReadFailure
-from ktui._adapters.cluster.topics import Topic
-from ktui._adapters.common.data_formats import (
+from ktui.adapters.cluster.model import ReadFailure
+from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.common.data_formats import (
     AUTO_FORMATS,
 )
-from ktui._adapters.common.decoded_text import RecordPart
-from ktui._adapters.records.key_stats.model import KeyStats
-from ktui._tui.actions.page_stack import Location, ScreenName
-from ktui._tui.text.formats import age, percent
-from ktui._tui.text.key_stats import format_key, format_share, no_keys_message, summary_lines, unread_failures
-from ktui._tui.text.sanitise import safe
-from ktui._tui.views.messages import Navigate, Say
-from ktui._tui.views.periodic_reader import PeriodicReader
-from ktui._tui.views.topic import key_rows
-from ktui._tui.views.topic.tabs.tab import TabContext, TopicTab
-from ktui._widgets.tables.rows import EMPTY_MODEL, TupleModel
-from ktui._widgets.text.cells import Line, TextRun, Tone
-from ktui._widgets.text.fitting import cut
+from ktui.adapters.common.decoded_text import RecordPart
+from ktui.adapters.records.key_stats.model import KeyStats
+from ktui.tui.actions.page_stack import Location, ScreenName
+from ktui.tui.text.formats import age, percent
+from ktui.tui.text.key_stats import format_key, format_share, no_keys_message, summary_lines, unread_failures
+from ktui.tui.text.sanitise import safe
+from ktui.tui.views.messages import Navigate, Say
+from ktui.tui.views.periodic_reader import PeriodicReader
+from ktui.tui.views.topic import key_rows
+from ktui.tui.views.topic.tabs.tab import TabContext, TopicTab
+from ktui.widgets.tables.rows import EMPTY_MODEL, TupleModel
+from ktui.widgets.text.cells import Line, TextRun, Tone
+from ktui.widgets.text.fitting import cut
 
 if TYPE_CHECKING:
-    from ktui._adapters.live.connect import LiveCluster
-    from ktui._adapters.records.decoding.decoder import Decoder
+    from ktui.adapters.live.connect import LiveCluster
+    from ktui.adapters.records.decoding.decoder import Decoder
 
 LISTED_KEYS: Final = 100
 _MAX_FILTER_KEY_BYTES: Final = 4_096
@@ -49,7 +49,7 @@ class _Sampling:
         """The text for a sample that is being taken. It is written on the feed's thread."""
 
     async def _sample(self, cluster: LiveCluster) -> KeyStats:
-        from ktui._adapters.records.key_stats.sampler import sample_keys
+        from ktui.adapters.records.key_stats.sampler import sample_keys
 
         self.progress = "Sampling records…"
         try:
@@ -77,7 +77,7 @@ class KeysTab(TopicTab):
 
     @cached_property
     def _decoder(self) -> Decoder:
-        from ktui._tui.views.tail.read_options import create_decoder
+        from ktui.tui.views.tail.read_options import create_decoder
 
         return create_decoder(self.state.settings, self._schema_loaded, AUTO_FORMATS)
 
@@ -89,7 +89,7 @@ class KeysTab(TopicTab):
         """Return why a web visitor may not see the counts, which would tell masked keys apart."""
         if not self.state.settings.is_for_visitor:
             return None
-        from ktui._adapters.records.visitors import key_refusal
+        from ktui.adapters.records.visitors import key_refusal
 
         stats = None if self._sampling is None else self._sampling.reader.value
         headers = tuple(header for key in (stats.keys if stats else ()) for header in key.record.headers)
@@ -134,7 +134,7 @@ class KeysTab(TopicTab):
         if self.context.view.is_shown:
             self._sampling.reader.refresh_if_due()
         if (stats := self._stats) is not None and stats is not self._listed:
-            from ktui._adapters.records.decoding.format_sample import sample_records
+            from ktui.adapters.records.decoding.format_sample import sample_records
 
             self._decoder.samples = sample_records(topic.name, [key.record for key in stats.keys])
             self._listed, self._model = (
@@ -206,7 +206,7 @@ class KeysTab(TopicTab):
 
     def open_row(self) -> None:
         """Tail the selected key. A filter would show a masked key, so its partition is tailed instead."""
-        from ktui._tui.views.tail.trace_form import key_filter
+        from ktui.tui.views.tail.trace_form import key_filter
 
         stats, index = self._stats, self.table.cursor_key
         if stats is None or not isinstance(index, int):

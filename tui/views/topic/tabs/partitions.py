@@ -4,21 +4,21 @@ from __future__ import annotations
 
 from collections.abc import Hashable, Sequence
 
-from ktui._adapters.cluster.model import ReadFailure
-from ktui._adapters.cluster.topics import Topic
-from ktui._tui.actions.page_stack import Location, ScreenName
-from ktui._tui.actions.selection import Selection
-from ktui._tui.cells.partition_cells import BrokerStates
-from ktui._tui.cells.rate_sparklines import with_span
-from ktui._tui.cells.rates import OF_PARTITIONS
-from ktui._tui.subject import Kind, Subject, partition_subject
-from ktui._tui.views.messages import Navigate
-from ktui._tui.views.partitions.change_marks import ChangeMarks
-from ktui._tui.views.partitions.rows import PartitionRowContext
-from ktui._tui.views.topic import partition_rows as topic_partitions
-from ktui._tui.views.topic.tabs.tab import TabContext, TopicTab, age_note
-from ktui._widgets.tables.rows import EMPTY_MODEL
-from ktui._widgets.text.cells import Line
+from ktui.adapters.cluster.model import ReadFailure
+from ktui.adapters.cluster.topics import Topic
+from ktui.tui.actions.page_stack import Location, ScreenName
+from ktui.tui.actions.selection import Selection
+from ktui.tui.cells.partition_cells import BrokerStates
+from ktui.tui.cells.rate_sparklines import with_span
+from ktui.tui.cells.rates import OF_PARTITIONS
+from ktui.tui.subject import Kind, Subject, partition_subject
+from ktui.tui.views.messages import Navigate
+from ktui.tui.views.partitions.change_marks import ChangeMarks
+from ktui.tui.views.partitions.rows import PartitionRowContext
+from ktui.tui.views.topic import partition_rows as topic_partitions
+from ktui.tui.views.topic.tabs.tab import TabContext, TopicTab, age_note
+from ktui.widgets.tables.rows import EMPTY_MODEL
+from ktui.widgets.text.cells import Line
 
 
 class PartitionsTab(TopicTab):

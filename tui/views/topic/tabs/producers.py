@@ -5,18 +5,18 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, Final
 
-from ktui._adapters.cluster.model import BrokerState, ReadFailure
-from ktui._adapters.cluster.topics import Topic
-from ktui._tui.text.sanitise import safe
-from ktui._tui.views.periodic_reader import PeriodicReader
-from ktui._tui.views.topic import producer_rows
-from ktui._tui.views.topic.tabs.tab import TopicTab
-from ktui._widgets.tables.rows import EMPTY_MODEL, TupleModel
-from ktui._widgets.text.cells import Line
+from ktui.adapters.cluster.model import BrokerState, ReadFailure
+from ktui.adapters.cluster.topics import Topic
+from ktui.tui.text.sanitise import safe
+from ktui.tui.views.periodic_reader import PeriodicReader
+from ktui.tui.views.topic import producer_rows
+from ktui.tui.views.topic.tabs.tab import TopicTab
+from ktui.widgets.tables.rows import EMPTY_MODEL, TupleModel
+from ktui.widgets.text.cells import Line
 
 if TYPE_CHECKING:
-    from ktui._adapters.live.connect import LiveCluster
-    from ktui._adapters.polling.topic_producers import TopicProducers
+    from ktui.adapters.live.connect import LiveCluster
+    from ktui.adapters.polling.topic_producers import TopicProducers
 
 PERIOD_S: Final = 10.0
 RESPONSE_TIMEOUT_S: Final = 5.0
@@ -58,7 +58,7 @@ class ProducersTab(TopicTab):
 
     async def _fetch_producers(self, cluster: LiveCluster) -> TopicProducers:
         """Fetch the producers of the displayed topic and their transactions."""
-        from ktui._adapters.polling.topic_producers import TopicProducers, fetch_topic_producers
+        from ktui.adapters.polling.topic_producers import TopicProducers, fetch_topic_producers
 
         topic = self._topic
         if topic is None:

@@ -5,21 +5,21 @@ from __future__ import annotations
 from collections.abc import Callable, Hashable, Sequence
 from typing import ClassVar, Final
 
-from ktui._adapters.cluster.model import ReadFailure
-from ktui._adapters.cluster.topics import Topic
-from ktui._adapters.groups.snapshot import NO_INTEREST, GroupInterest
-from ktui._frozen import frozen
-from ktui._tui.actions.selection import Selection
-from ktui._tui.console.state import ConsoleState
-from ktui._tui.lists.name_filter import NameFilter
-from ktui._tui.subject import NO_SUBJECT, Kind, Subject
-from ktui._tui.text.formats import age
-from ktui._tui.text.sanitise import safe
-from ktui._tui.text.verdict import lacks_permissions
-from ktui._tui.views.topic.details import DetailsReader
-from ktui._tui.views.view import View
-from ktui._widgets.tables.big_table import BigTable
-from ktui._widgets.text.cells import ColumnSpec, Line, TextRun, Tone
+from ktui.adapters.cluster.model import ReadFailure
+from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.groups.snapshot import NO_INTEREST, GroupInterest
+from ktui.frozen import frozen
+from ktui.tui.actions.selection import Selection
+from ktui.tui.console.state import ConsoleState
+from ktui.tui.lists.name_filter import NameFilter
+from ktui.tui.subject import NO_SUBJECT, Kind, Subject
+from ktui.tui.text.formats import age
+from ktui.tui.text.sanitise import safe
+from ktui.tui.text.verdict import lacks_permissions
+from ktui.tui.views.topic.details import DetailsReader
+from ktui.tui.views.view import View
+from ktui.widgets.tables.big_table import BigTable
+from ktui.widgets.text.cells import ColumnSpec, Line, TextRun, Tone
 
 _TABS_WIDTH: Final = 72
 STALE_S: Final = 20.0

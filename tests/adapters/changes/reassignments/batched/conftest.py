@@ -5,9 +5,9 @@ from pathlib import Path
 
 import pytest
 
-from ktui._adapters.changes.reassignments import rollback
-from ktui._adapters.changes.reassignments.batched import cluster_watch, journal_file
-from ktui._adapters.common.atomic_file import write_atomically
+from ktui.adapters.changes.reassignments import rollback
+from ktui.adapters.changes.reassignments.batched import cluster_watch, journal_file
+from ktui.adapters.common.atomic_file import write_atomically
 from tests.adapters.changes.reassignments.batched.reassigning_cluster import ReassigningCluster
 
 

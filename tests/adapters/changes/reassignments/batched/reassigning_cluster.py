@@ -9,22 +9,22 @@ from pathlib import Path
 from typing import Any, TypeVar
 from uuid import UUID
 
-from ktui._adapters.changes.evidence import ChangeEvidence
-from ktui._adapters.changes.operation import ApplyContext
-from ktui._adapters.changes.reassignments.batched.journal import BatchSettings, MoveJournal
-from ktui._adapters.changes.reassignments.batched.journal_file import find_journal
-from ktui._adapters.changes.reassignments.batched.runner import run_moves
-from ktui._adapters.changes.waiting import WaitPolicy
-from ktui._adapters.client.client import KafkaClient
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.connections.lane import Lane
-from ktui._adapters.client.connections.link import Link
-from ktui._adapters.client.requests.config_values import ConfigResourceType
-from ktui._adapters.client.types import TopicPartition
-from ktui._adapters.cluster.partitions import Partition
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.errors import ConnectError, ConnectStep
-from ktui._adapters.placement.model import Move, Replicas
+from ktui.adapters.changes.evidence import ChangeEvidence
+from ktui.adapters.changes.operation import ApplyContext
+from ktui.adapters.changes.reassignments.batched.journal import BatchSettings, MoveJournal
+from ktui.adapters.changes.reassignments.batched.journal_file import find_journal
+from ktui.adapters.changes.reassignments.batched.runner import run_moves
+from ktui.adapters.changes.waiting import WaitPolicy
+from ktui.adapters.client.client import KafkaClient
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.requests.config_values import ConfigResourceType
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.cluster.partitions import Partition
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import ConnectError, ConnectStep
+from ktui.adapters.placement.model import Move, Replicas
 from tests.adapters.changes.fake_admin import FakeAdmin, _FakeClient, _FakePool
 from tests.adapters.changes.responding_link import READ_APIS, RespondingLink
 

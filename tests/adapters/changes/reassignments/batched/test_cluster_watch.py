@@ -7,9 +7,9 @@ from types import SimpleNamespace
 
 import pytest
 
-from ktui._adapters.changes.reassignments.batched import cluster_watch
-from ktui._adapters.changes.reassignments.batched.cluster_watch import ClusterView, ReplicationWatch
-from ktui._adapters.client.connections.codec import ApiKey
+from ktui.adapters.changes.reassignments.batched import cluster_watch
+from ktui.adapters.changes.reassignments.batched.cluster_watch import ClusterView, ReplicationWatch
+from ktui.adapters.client.connections.codec import ApiKey
 from tests.adapters.changes.reassignments.batched.reassigning_cluster import ReassigningCluster
 
 IDLE = ClusterView(frozenset({1, 2}), {})

@@ -15,23 +15,23 @@ from typing import Any
 
 import pytest
 
-from ktui._adapters.changes.reassignments.batched import journal_file
-from ktui._adapters.changes.reassignments.batched.abandon import abandon_moves
-from ktui._adapters.changes.reassignments.batched.journal import MoveJournal, journal_path
-from ktui._adapters.changes.reassignments.batched.journal_file import JournalLockedError, find_journal
-from ktui._adapters.changes.reassignments.batched.runner import run_moves
-from ktui._adapters.changes.reassignments.throttle import (
+from ktui.adapters.changes.reassignments.batched import journal_file
+from ktui.adapters.changes.reassignments.batched.abandon import abandon_moves
+from ktui.adapters.changes.reassignments.batched.journal import MoveJournal, journal_path
+from ktui.adapters.changes.reassignments.batched.journal_file import JournalLockedError, find_journal
+from ktui.adapters.changes.reassignments.batched.runner import run_moves
+from ktui.adapters.changes.reassignments.throttle import (
     FOLLOWER_RATE,
     FOLLOWER_REPLICAS,
     LEADER_RATE,
     LEADER_REPLICAS,
 )
-from ktui._adapters.changes.waiting import WaitPolicy
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.common.atomic_file import write_atomically
-from ktui._adapters.common.errors import ConfigError, NothingToDoError, RequestError
-from ktui._adapters.placement.model import Move
+from ktui.adapters.changes.waiting import WaitPolicy
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.common.atomic_file import write_atomically
+from ktui.adapters.common.errors import ConfigError, NothingToDoError, RequestError
+from ktui.adapters.placement.model import Move
 from tests.adapters.changes.reassignments.batched.reassigning_cluster import SETTINGS, ReassigningCluster
 
 ONE_AT_A_TIME = replace(SETTINGS, moves_per_broker=1)

@@ -7,18 +7,18 @@ from pathlib import Path
 
 import pytest
 
-from ktui._adapters.changes.change import CLUSTER_RESOURCE, SubjectKind
-from ktui._adapters.changes.executor import ChangeExecutor, ChangePaths
-from ktui._adapters.changes.operations.cancel_balance import CancelBalance
-from ktui._adapters.changes.operations.reassign import Reassign, ReassignOperation
-from ktui._adapters.changes.operations.resume_balance import ResumeBalance
-from ktui._adapters.changes.plan import ChangeOutcome, ChangeProgress
-from ktui._adapters.changes.reassignments.reassignment_file import read_reassignment_file
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.client.protocol.acl_operation import AclOperation
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.common.errors import ConfigError, NoResponseError, RequestError
+from ktui.adapters.changes.change import CLUSTER_RESOURCE, SubjectKind
+from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
+from ktui.adapters.changes.operations.cancel_balance import CancelBalance
+from ktui.adapters.changes.operations.reassign import Reassign, ReassignOperation
+from ktui.adapters.changes.operations.resume_balance import ResumeBalance
+from ktui.adapters.changes.plan import ChangeOutcome, ChangeProgress
+from ktui.adapters.changes.reassignments.reassignment_file import read_reassignment_file
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.common.errors import ConfigError, NoResponseError, RequestError
 from tests.adapters.changes.reassignments.batched.reassigning_cluster import SIZE, ReassigningCluster
 
 MOVES = {("orders", index): (1, 4) for index in range(3)}

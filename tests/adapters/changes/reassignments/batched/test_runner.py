@@ -8,25 +8,25 @@ from dataclasses import replace
 
 import pytest
 
-from ktui._adapters.changes.reassignments.batched import cluster_watch, scheduler
-from ktui._adapters.changes.reassignments.batched.journal import BatchSettings
-from ktui._adapters.changes.reassignments.reassignment_file import read_reassignment_file
-from ktui._adapters.changes.reassignments.throttle import (
+from ktui.adapters.changes.reassignments.batched import cluster_watch, scheduler
+from ktui.adapters.changes.reassignments.batched.journal import BatchSettings
+from ktui.adapters.changes.reassignments.reassignment_file import read_reassignment_file
+from ktui.adapters.changes.reassignments.throttle import (
     FOLLOWER_RATE,
     FOLLOWER_REPLICAS,
     LEADER_RATE,
     LEADER_REPLICAS,
 )
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.protocol.error_codes import ErrorCode
-from ktui._adapters.client.types import TopicPartition
-from ktui._adapters.common.errors import (
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.common.errors import (
     AuthorizationError,
     ConnectionLostError,
     NoResponseError,
     RequestError,
 )
-from ktui._adapters.placement.model import Move, Replicas
+from ktui.adapters.placement.model import Move, Replicas
 from tests.adapters.changes.fake_admin import SECOND_ID
 from tests.adapters.changes.reassignments.batched.reassigning_cluster import (
     SETTINGS,

@@ -8,13 +8,13 @@ from typing import Any
 
 import pytest
 
-from ktui._adapters.changes.reassignments.batched import runner, scheduler, throttles
-from ktui._adapters.changes.reassignments.batched.abandon import abandon_moves
-from ktui._adapters.changes.reassignments.batched.journal import MoveJournal
-from ktui._adapters.changes.reassignments.batched.runner import run_moves
-from ktui._adapters.changes.reassignments.reassignment_file import read_reassignment_file
-from ktui._adapters.changes.reassignments.throttle import LEADER_RATE, RATE_CONFIGS
-from ktui._adapters.common.errors import NoResponseError
+from ktui.adapters.changes.reassignments.batched import runner, scheduler, throttles
+from ktui.adapters.changes.reassignments.batched.abandon import abandon_moves
+from ktui.adapters.changes.reassignments.batched.journal import MoveJournal
+from ktui.adapters.changes.reassignments.batched.runner import run_moves
+from ktui.adapters.changes.reassignments.reassignment_file import read_reassignment_file
+from ktui.adapters.changes.reassignments.throttle import LEADER_RATE, RATE_CONFIGS
+from ktui.adapters.common.errors import NoResponseError
 from tests.adapters.changes.fake_admin import SECOND_ID
 from tests.adapters.changes.reassignments.batched.reassigning_cluster import (
     SETTINGS,

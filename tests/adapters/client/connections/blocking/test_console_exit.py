@@ -9,21 +9,21 @@ from pathlib import Path
 
 import pytest
 
-from ktui._adapters.client.connections.blocking import slots
-from ktui._adapters.client.connections.blocking.guard import unanswered_brokers
+from ktui.adapters.client.connections.blocking import slots
+from ktui.adapters.client.connections.blocking.guard import unanswered_brokers
 from tests.adapters.client.connections.blocking.guard_helpers import CLUSTER_ID, until
 from tests.adapters.client.connections.blocking.zookeeper_brokers import stub_cluster
 from tests.support.patience import PROCESS_PATIENCE_S
 
 CONSOLE = """
 import asyncio, sys, time
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.client.connections.blocking import guard, slots
-from ktui._adapters.client.connections.lane import Lane
-from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.live.feed import Feed
-from ktui._adapters.client.requests.topic_settings import fetch_topic_settings
-from ktui._tui.tty import terminal
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.client.connections.blocking import guard, slots
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.live.feed import Feed
+from ktui.adapters.client.requests.topic_settings import fetch_topic_settings
+from ktui.tui.tty import terminal
 
 async def describe_forever(**_):
     while True:

@@ -12,25 +12,25 @@ from pathlib import Path
 
 import pytest
 
-from ktui._adapters.client.client import KafkaClient
-from ktui._adapters.client.connections.blocking import guard
-from ktui._adapters.client.connections.blocking import policy as policy_module
-from ktui._adapters.client.connections.blocking.guard import Registrations, allow_retry, unanswered_brokers
-from ktui._adapters.client.connections.blocking.policy import (
+from ktui.adapters.client.client import KafkaClient
+from ktui.adapters.client.connections.blocking import guard
+from ktui.adapters.client.connections.blocking import policy as policy_module
+from ktui.adapters.client.connections.blocking.guard import Registrations, allow_retry, unanswered_brokers
+from ktui.adapters.client.connections.blocking.policy import (
     DeniedByPolicyError,
     Purpose,
     Reach,
     Role,
     sending_as,
 )
-from ktui._adapters.client.connections.blocking.slots import Slot, UnansweredRequest
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.connections.lane import Lane
-from ktui._adapters.client.connections.link import Link
-from ktui._adapters.client.connections.pool import BrokerPool
-from ktui._adapters.client.producer import Producer
-from ktui._adapters.client.requests.topic_settings import fetch_topic_settings
-from ktui._adapters.common.errors import (
+from ktui.adapters.client.connections.blocking.slots import Slot, UnansweredRequest
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.producer import Producer
+from ktui.adapters.client.requests.topic_settings import fetch_topic_settings
+from ktui.adapters.common.errors import (
     AdapterError,
     ConnectionLostError,
     NoResponseError,
@@ -42,10 +42,10 @@ from tests.support.patience import PROCESS_PATIENCE_S
 
 OTHER_PROCESS = """
 import asyncio, sys
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.client.connections.lane import Lane
-from ktui._adapters.client.connections.pool import BrokerPool
-from ktui._adapters.client.requests.topic_settings import fetch_topic_settings
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.requests.topic_settings import fetch_topic_settings
 
 async def main():
     pool = BrokerPool([Address("127.0.0.1", int(sys.argv[1]))])

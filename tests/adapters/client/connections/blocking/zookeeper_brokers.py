@@ -9,8 +9,8 @@ from collections.abc import AsyncIterator
 from contextlib import AsyncExitStack, asynccontextmanager
 from functools import partial
 
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.common.addresses import Address
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.common.addresses import Address
 from tests.adapters.client.connections.stub import tcp_server, versions_body
 
 _ALWAYS_FROM_MEMORY = (ApiKey.API_VERSIONS, ApiKey.METADATA)

@@ -9,28 +9,28 @@ from typing import Any, Final
 
 import pytest
 
-from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.client.connections.gate.activity import automatic
-from ktui._adapters.client.connections.gate.denials import Denials
-from ktui._adapters.client.connections.gate.gate import RequestGate
-from ktui._adapters.client.connections.lane import Lane
-from ktui._adapters.client.connections.link import Link
-from ktui._adapters.client.connections.pool import BrokerPool
-from ktui._adapters.client.protocol.error_codes import ErrorCode, error_for_code
-from ktui._adapters.client.requests.describe_producers import describe_producers
-from ktui._adapters.client.requests.fetch import fetch_topics
-from ktui._adapters.client.requests.fetch_wire import FetchOptions, PartitionFetch, TopicFetch
-from ktui._adapters.client.requests.list_offsets import list_offsets
-from ktui._adapters.client.requests.log_dirs import describe_log_dirs
-from ktui._adapters.client.requests.metadata.named import read_named_metadata
-from ktui._adapters.client.requests.offsets import wire
-from ktui._adapters.client.requests.offsets.denied_topics import request_offsets
-from ktui._adapters.client.requests.topic_settings import fetch_config_values
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.errors import AuthorizationError
-from ktui._adapters.groups.model import GroupType
-from ktui._adapters.groups.requests.describe_groups import describe_groups
-from ktui._adapters.groups.requests.group_offsets import fetch_offsets, hidden_topics
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.gate.activity import automatic
+from ktui.adapters.client.connections.gate.denials import Denials
+from ktui.adapters.client.connections.gate.gate import RequestGate
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.protocol.error_codes import ErrorCode, error_for_code
+from ktui.adapters.client.requests.describe_producers import describe_producers
+from ktui.adapters.client.requests.fetch import fetch_topics
+from ktui.adapters.client.requests.fetch_wire import FetchOptions, PartitionFetch, TopicFetch
+from ktui.adapters.client.requests.list_offsets import list_offsets
+from ktui.adapters.client.requests.log_dirs import describe_log_dirs
+from ktui.adapters.client.requests.metadata.named import read_named_metadata
+from ktui.adapters.client.requests.offsets import wire
+from ktui.adapters.client.requests.offsets.denied_topics import request_offsets
+from ktui.adapters.client.requests.topic_settings import fetch_config_values
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import AuthorizationError
+from ktui.adapters.groups.model import GroupType
+from ktui.adapters.groups.requests.describe_groups import describe_groups
+from ktui.adapters.groups.requests.group_offsets import fetch_offsets, hidden_topics
 from tests.adapters.client.connections.scripted_link import scripted
 
 DENIED: Final = ErrorCode.TOPIC_AUTHORIZATION_FAILED

@@ -8,11 +8,11 @@ import time
 
 import pytest
 
-from ktui._adapters.client.connections.gate.activity import automatic, working_time
-from ktui._adapters.client.connections.gate.budget import BURST_WINDOW_S, TrafficBudget
-from ktui._adapters.client.connections.gate.gate import TURN_S, RequestGate
-from ktui._adapters.client.connections.lane import Lane
-from ktui._adapters.client.connections.timeouts import network_timeout, working_timeout_at
+from ktui.adapters.client.connections.gate.activity import automatic, working_time
+from ktui.adapters.client.connections.gate.budget import BURST_WINDOW_S, TrafficBudget
+from ktui.adapters.client.connections.gate.gate import TURN_S, RequestGate
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.connections.timeouts import network_timeout, working_timeout_at
 from tests.support.virtual_time import run_virtual
 
 LIMIT = 10_000

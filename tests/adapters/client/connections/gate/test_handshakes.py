@@ -6,12 +6,12 @@ import socket
 
 import pytest
 
-from ktui._adapters.authentication.security import Security, SecurityProtocol
-from ktui._adapters.client.connections.gate.activity import automatic
-from ktui._adapters.client.connections.lane import Lane
-from ktui._adapters.client.connections.pool import BrokerPool
-from ktui._adapters.common.addresses import Address
-from ktui._adapters.common.errors import ConnectError, FailureKind
+from ktui.adapters.authentication.security import Security, SecurityProtocol
+from ktui.adapters.client.connections.gate.activity import automatic
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import ConnectError, FailureKind
 from tests.support.network.non_kafka_servers import LocalServer
 from tests.support.patience import PATIENCE_S
 

@@ -6,7 +6,7 @@ import random
 import uuid
 from typing import Any
 
-from ktui._adapters.cluster.partitions import NO_LEADER, NOT_LOADED, Partition
+from ktui.adapters.cluster.partitions import NO_LEADER, NOT_LOADED, Partition
 from tests.adapters.client.requests.metadata.responses import P, T
 
 

@@ -17,7 +17,7 @@ from kio.serial import entity_reader, entity_writer
 from kio.static.constants import EntityType
 from kio.static.primitive import i32Timedelta
 
-from ktui._adapters.client.protocol.response_check import check_lengths
+from ktui.adapters.client.protocol.response_check import check_lengths
 
 NOT_REPORTED = -(2**31)
 

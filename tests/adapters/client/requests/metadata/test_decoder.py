@@ -7,13 +7,13 @@ from dataclasses import replace
 
 import pytest
 
-from ktui._adapters.client.protocol.acl_operation import AclOperation
-from ktui._adapters.client.requests.metadata.decoder import MetadataDecoder, NamedMetadata, WholeMetadata
-from ktui._adapters.client.requests.metadata.request import RawMetadata
-from ktui._adapters.cluster.events import TopicState
-from ktui._adapters.cluster.partitions import NO_LEADER, NOT_LOADED, Partition, partitions
-from ktui._adapters.common.errors import ProtocolError, RequestError
-from ktui._adapters.common.steps import run_steps_sync
+from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.client.requests.metadata.decoder import MetadataDecoder, NamedMetadata, WholeMetadata
+from ktui.adapters.client.requests.metadata.request import RawMetadata
+from ktui.adapters.cluster.events import TopicState
+from ktui.adapters.cluster.partitions import NO_LEADER, NOT_LOADED, Partition, partitions
+from ktui.adapters.common.errors import ProtocolError, RequestError
+from ktui.adapters.common.steps import run_steps_sync
 from tests.adapters.client.requests.metadata.random_metadata import expected_rows, random_topics
 from tests.adapters.client.requests.metadata.responses import P, T, metadata_response, read_by_kio, topic
 from tests.support.calls import calls_of

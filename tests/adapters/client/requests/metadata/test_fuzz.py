@@ -7,11 +7,11 @@ from typing import Any
 
 import pytest
 
-from ktui._adapters.client.requests.metadata.decoder import MetadataDecoder, WholeMetadata
-from ktui._adapters.client.requests.metadata.request import RawMetadata
-from ktui._adapters.cluster.partitions import partitions
-from ktui._adapters.common.errors import ProtocolError, RequestError
-from ktui._adapters.common.steps import run_steps_sync
+from ktui.adapters.client.requests.metadata.decoder import MetadataDecoder, WholeMetadata
+from ktui.adapters.client.requests.metadata.request import RawMetadata
+from ktui.adapters.cluster.partitions import partitions
+from ktui.adapters.common.errors import ProtocolError, RequestError
+from ktui.adapters.common.steps import run_steps_sync
 from tests.adapters.client.requests.metadata.mutations import mutated
 from tests.adapters.client.requests.metadata.random_metadata import expected_rows, random_topics
 from tests.adapters.client.requests.metadata.responses import metadata_response, read_by_kio

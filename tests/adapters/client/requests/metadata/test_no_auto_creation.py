@@ -11,10 +11,10 @@ from pathlib import Path
 import pytest
 from kio.serial import entity_reader
 
-from ktui import _adapters as adapters
-from ktui._adapters.client.requests.metadata.layout import HIGHEST, LOWEST
-from ktui._adapters.client.requests.metadata.request import encode_metadata
-from ktui._adapters.common.errors import NotSupportedError
+from ktui import adapters
+from ktui.adapters.client.requests.metadata.layout import HIGHEST, LOWEST
+from ktui.adapters.client.requests.metadata.request import encode_metadata
+from ktui.adapters.common.errors import NotSupportedError
 
 ADAPTERS = Path(next(iter(adapters.__path__)))
 FIRST_WITH_A_SWITCH = 4

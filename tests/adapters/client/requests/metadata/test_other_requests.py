@@ -8,9 +8,9 @@ import pytest
 from kio.index import load_request_schema
 from kio.serial import entity_reader
 
-from ktui._adapters.client.connections.link import VersionRange
-from ktui._adapters.client.requests.metadata.request import encode_metadata, fetch_metadata
-from ktui._adapters.common.errors import NotSupportedError, RequestError
+from ktui.adapters.client.connections.link import VersionRange
+from ktui.adapters.client.requests.metadata.request import encode_metadata, fetch_metadata
+from ktui.adapters.common.errors import NotSupportedError, RequestError
 from tests.adapters.client.connections.scripted_link import ScriptedLink
 
 

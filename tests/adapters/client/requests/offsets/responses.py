@@ -9,8 +9,8 @@ from typing import Any, NamedTuple
 
 from kio.serial import entity_reader
 
-from ktui._adapters.client.protocol.response_check import check_lengths
-from ktui._adapters.client.requests.offsets.table import EndOffsets
+from ktui.adapters.client.protocol.response_check import check_lengths
+from ktui.adapters.client.requests.offsets.table import EndOffsets
 from tests.adapters.client.connections.scripted_link import response
 from tests.support.kio_schemas import load_response_schema
 

@@ -11,12 +11,12 @@ import pytest
 from kio.index import load_request_schema
 from kio.serial import entity_reader
 
-from ktui._adapters.client.connections.link import VersionRange
-from ktui._adapters.client.requests.offsets.table import DecodedOffsets, decode
-from ktui._adapters.client.requests.offsets.template import RepeatedResponses
-from ktui._adapters.client.requests.offsets.wire import encode, offsets_format, version_for
-from ktui._adapters.common.errors import NotSupportedError, ProtocolError
-from ktui._adapters.common.steps import run_steps_sync
+from ktui.adapters.client.connections.link import VersionRange
+from ktui.adapters.client.requests.offsets.table import DecodedOffsets, decode
+from ktui.adapters.client.requests.offsets.template import RepeatedResponses
+from ktui.adapters.client.requests.offsets.wire import encode, offsets_format, version_for
+from ktui.adapters.common.errors import NotSupportedError, ProtocolError
+from ktui.adapters.common.steps import run_steps_sync
 from tests.adapters.client.requests.metadata.mutations import mutated
 from tests.adapters.client.requests.offsets.responses import (
     LIST_OFFSETS,
