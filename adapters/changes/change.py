@@ -165,8 +165,6 @@ class Confirmation:
 
     kind: ConfirmKind
     expected: str = ""
-    aliases: tuple[str, ...] = ()
-    """Older wordings that are still accepted, because scripts pass them."""
     is_prompted: bool = False
     """Whether a command on a terminal waits for the yes. In a script, running the command is still enough."""
 
@@ -176,9 +174,9 @@ class Confirmation:
         return Confirmation(ConfirmKind.NAME, expected)
 
     @staticmethod
-    def phrase(expected: str, *aliases: str) -> Confirmation:
+    def phrase(expected: str) -> Confirmation:
         """Create a confirmation that requires typing a phrase."""
-        return Confirmation(ConfirmKind.PHRASE, expected, aliases)
+        return Confirmation(ConfirmKind.PHRASE, expected)
 
     @property
     def has_surrounding_spaces(self) -> bool:
@@ -187,7 +185,7 @@ class Confirmation:
 
     def rejection_reason(self, typed: str | None) -> str | None:
         """Return a clause that says why the typed text does not confirm the change, or None if it does."""
-        if self.kind is ConfirmKind.NONE or typed in (self.expected, *self.aliases):
+        if self.kind is ConfirmKind.NONE or typed == self.expected:
             return None
         noun = {ConfirmKind.NAME: "name", ConfirmKind.PHRASE: "phrase"}.get(self.kind, "answer")
         if typed is None:

@@ -57,7 +57,7 @@ class DeleteAclsOperation(AclChangeOperation[DeleteAcls]):
         if len(names) == 1:
             return Confirmation.name(names[0])
         count = len(change.entries)
-        return Confirmation.phrase(f"delete {count:,} ACLs", f"delete {counted(count, 'rule')}")
+        return Confirmation.phrase(f"delete {count:,} ACLs")
 
     def split_into_commands(self, change: DeleteAcls) -> tuple[DeleteAcls, ...]:
         """Return one part per ACL if the ACLs, such as those marked in the console, do not fit one command."""

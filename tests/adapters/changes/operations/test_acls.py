@@ -295,8 +295,8 @@ async def test_deleting_acls_of_several_principals_requires_a_confirmation_phras
     stage.groups.rules = [READ, DENY_ALL]
     plan = await stage.plan(DeleteAcls((READ, DENY_ALL)))
     assert plan.confirmation.expected == "delete 2 ACLs"
-    assert plan.confirmation.rejection_reason("delete 2 rules") is None
-    assert plan.confirmation.rejection_reason("delete 3 rules") is not None
+    assert plan.confirmation.rejection_reason("delete 2 ACLs") is None
+    assert plan.confirmation.rejection_reason("delete 2 rules") is not None
     assert "Deleting a Deny ACL restores any access that another ACL allows." in plan.warnings
 
 
