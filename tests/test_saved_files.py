@@ -121,7 +121,7 @@ def secret_as_read(file: Path) -> object:
 
 def token_as_read(file: Path) -> object:
     try:
-        return fetch_oauth_token(OAuthLogin(file.as_uri()))
+        return fetch_oauth_token(OAuthLogin(file.as_uri()), via=None, trust=None)
     except TokenError as error:
         raise ConfigError(str(error)) from None
 

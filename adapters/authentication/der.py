@@ -10,7 +10,6 @@ from typing import Final
 from ktui.frozen import frozen
 
 INTEGER: Final = 0x02
-OCTET_STRING: Final = 0x04
 OBJECT_IDENTIFIER: Final = 0x06
 SEQUENCE: Final = 0x30
 _CONSTRUCTED: Final = 0x20

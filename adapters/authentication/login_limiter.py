@@ -185,7 +185,9 @@ class ClusterLoginLimiter:
             # Some directory services delay their response to a wrong password beyond any of our timeouts.
             if may_be_rejected() and not self._accepted_by:
                 reason = "authentication timed out"
-                self._record_rejection(address, AuthenticationError(str(address), ConnectStep.SASL, reason))
+                self._record_rejection(
+                    address, AuthenticationError(str(address), ConnectStep.SASL, reason, FailureKind.SASL)
+                )
             raise
         finally:
             self._in_flight.remove(address)

@@ -45,7 +45,7 @@ _ERROR_CODE: Final = re.compile("[a-z_]{1,40}")
 
 
 def fetch_oauth_token(
-    credentials: OAuthLogin, via: Tunnel | None = None, trust: Callable[[], TlsSettings] | None = None
+    credentials: OAuthLogin, via: Tunnel | None, trust: Callable[[], TlsSettings] | None
 ) -> FetchedToken:
     """Fetch a token from the endpoint or file, and return it with its lifetime in seconds.
 

@@ -108,7 +108,7 @@ def _unpack_health(number: int) -> PartitionHealth:
     )
 
 
-def classify_partition(partition: Partition, min_isr: int | None, is_strict: bool = False) -> PartitionClass:
+def classify_partition(partition: Partition, min_isr: int | None, is_strict: bool) -> PartitionClass:
     """Return the health class of a partition. `min_isr` is None if it is unknown.
 
     See `TopicSettings` for `is_strict`. `Topic.class_of` supplies both arguments.
@@ -200,9 +200,7 @@ def _health_keys(table: bytes) -> Iterator[PartitionHealthKey]:
     )
 
 
-def compute_health(
-    table: bytes, min_isr: int | None, moving: int = 0, is_strict: bool = False
-) -> PartitionHealth:
+def compute_health(table: bytes, min_isr: int | None, moving: int = 0, *, is_strict: bool) -> PartitionHealth:
     """Return the health counts of a partition table, or the shared `ALL_HEALTHY` object if all counts are zero."""
     total = _pack_health(PartitionHealth(moving=moving)) if moving else 0
     if is_strict or not _is_trivially_healthy(table):

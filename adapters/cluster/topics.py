@@ -114,7 +114,9 @@ class Topic:
             health, settings = ALL_HEALTHY, self.settings
             if not self.is_deleting:
                 table = table_to_classify(self)
-                health = compute_health(table, settings.min_isr, len(self.moving), settings.is_strict)
+                health = compute_health(
+                    table, settings.min_isr, len(self.moving), is_strict=settings.is_strict
+                )
             object.__setattr__(self, "cached_health", health)
         return health
 

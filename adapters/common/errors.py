@@ -7,8 +7,6 @@ from __future__ import annotations
 from collections.abc import Sequence
 from enum import StrEnum
 
-from ktui.adapters.common.text_only_failures import reports_refusal, reports_timeout
-
 
 class ConnectStep(StrEnum):
     """A stage of establishing a connection, used to report where it failed."""
@@ -113,12 +111,12 @@ class AdapterError(Exception):
 class ConnectError(AdapterError):
     """Raised when a connection cannot be established. It carries the address, the failed stage and the reason."""
 
-    def __init__(self, address: str, step: ConnectStep, reason: str, kind: FailureKind | None = None) -> None:
+    def __init__(self, address: str, step: ConnectStep, reason: str, kind: FailureKind) -> None:
         super().__init__(f"{address}: {step}: {reason}")
         self.address = address
         self.step = step
         self.reason = reason
-        self.kind = kind or _kind_from_text(step, reason) or type(self).kind
+        self.kind = kind
 
     @property
     def is_refused(self) -> bool:
@@ -129,13 +127,6 @@ class ConnectError(AdapterError):
     def is_silent(self) -> bool:
         """Return whether the attempt timed out, at any stage."""
         return self.kind in (FailureKind.TIMEOUT, FailureKind.LOGIN_TIMEOUT)
-
-
-def _kind_from_text(step: ConnectStep, reason: str) -> FailureKind | None:
-    """Infer the kind for users of the released signature, in which it is optional. ktui always passes one."""
-    if step is ConnectStep.CONNECT and reports_refusal(reason):
-        return FailureKind.REFUSED
-    return FailureKind.TIMEOUT if reports_timeout(reason) else None
 
 
 class TunnelConnectError(ConnectError):
@@ -150,8 +141,6 @@ class TunnelConnectError(ConnectError):
 
 class AuthenticationError(ConnectError):
     """Raised when the server rejects the credentials."""
-
-    kind = FailureKind.SASL
 
 
 class AuthenticationBackoffError(AuthenticationError):

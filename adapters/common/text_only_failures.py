@@ -1,4 +1,4 @@
-"""Classifies failures that come without a `FailureKind`, such as those of older recordings and released signatures.
+"""Classifies failures that come without a `FailureKind`, such as those of older recordings.
 
 These patterns describe messages that were already released. New code passes a kind instead of extending them.
 """
@@ -75,11 +75,6 @@ def reports_unsupported(reason: str) -> bool:
 def reports_refusal(reason: str) -> bool:
     """Return whether the text says that a connection was refused."""
     return "refused" in reason
-
-
-def reports_timeout(reason: str) -> bool:
-    """Return whether the text says that a peer did not respond in time."""
-    return reason.startswith("no response within")
 
 
 def reports_denial(reason: str) -> bool:

@@ -106,9 +106,7 @@ def _first_setting(config: Mapping[str, Any], *names: str) -> str | None:
     return next((str(config[name]) for name in names if config.get(name)), None)
 
 
-def worker_http_error(
-    url: str, code: int, body: bytes, *, is_change: bool = False, wait: str = ""
-) -> AdapterError:
+def worker_http_error(url: str, code: int, body: bytes, *, is_change: bool, wait: str = "") -> AdapterError:
     """Return the exception that corresponds to a worker's HTTP error response."""
     detail = _error_detail(body)
     match code:

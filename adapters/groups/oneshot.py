@@ -39,7 +39,6 @@ from ktui.adapters.groups.reading import (
     GROUPS_PER_REQUEST,
     GroupReport,
     batches,
-    find_topic_consumers,
     read_groups,
     without_nonexistent_partitions,
 )
@@ -175,32 +174,6 @@ class GroupReader(GroupLister):
             ApiKey.DESCRIBE_CONFIGS, up, lambda link: fetch_topic_settings(link, sorted(names), TOPIC_NAMES)
         )
         return response.settings
-
-    async def readers_of(self, topic: str) -> list[GroupListing]:
-        """Return the groups that have committed offsets for the topic or members assigned to it, sorted by name."""
-        groups = await self.list_all()
-        known = self._snapshot.topics.get(topic)
-        indexes = range(0 if known is None else known.partition_count)
-        found: set[str] = set()
-
-        async def search_coordinator(broker: int, coordinated: Sequence[GroupListing]) -> None:
-            """Add one coordinator's groups that consume the topic to `found`."""
-            link = self._client.link(ApiKey.OFFSET_FETCH, broker)
-            failure: str | None = None
-            for batch in batches(coordinated, GROUPS_PER_REQUEST):
-                names, reason = await find_topic_consumers(link, batch, topic, indexes)
-                found.update(names)
-                failure = failure or reason
-            if failure is not None:
-                raise AdapterError(failure)
-
-        await asyncio.gather(
-            *(
-                self._try_request(JobKind.READERS, broker, search_coordinator(broker, coordinated))
-                for broker, coordinated in _group_by_coordinator(groups.values()).items()
-            )
-        )
-        return [group for name, group in groups.items() if name in found]
 
     async def _poll(
         self, groups: Sequence[GroupListing], store: GroupStore, records: EarlyRecords | None = None

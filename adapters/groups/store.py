@@ -142,20 +142,6 @@ class GroupStore:
 
     # Group lists
 
-    def take_list(
-        self,
-        broker: int,
-        groups: tuple[GroupListing, ...],
-        expected: Collection[int],
-        asked_at: float | None = None,
-    ) -> None:
-        """Store the groups that one broker listed.
-
-        `expected` holds the brokers that are up, which have taken over the groups of all others. `asked_at` is
-        the `time.monotonic()` of the request and defaults to now.
-        """
-        self._write_blocking(self.list_in_steps(broker, groups, expected, asked_at))
-
     def list_in_steps(
         self,
         broker: int,
@@ -163,7 +149,11 @@ class GroupStore:
         expected: Collection[int],
         asked_at: float | None = None,
     ) -> Steps[None]:
-        """Store the groups that one broker listed, incrementally. See `take_list`."""
+        """Store the groups that one broker listed, incrementally.
+
+        `expected` holds the brokers that are up, which have taken over the groups of all others. `asked_at` is
+        the `time.monotonic()` of the request and defaults to now.
+        """
         asked_at = time.monotonic() if asked_at is None else asked_at
         has_changed = yield from self._lists.take(broker, groups, expected, asked_at)
         view = self.view
@@ -278,7 +268,7 @@ class GroupStore:
         return {} if entry is None else entry.report.offsets or {}
 
     def committed(self, names: Iterable[str]) -> Mapping[str, CommittedOffsets]:
-        """Return the last known committed offsets by group, to pass to `take_ends` later."""
+        """Return the last known committed offsets by group, to pass to `ends_in_steps` later."""
         return {name: self.offsets_of(name) for name in names if name in self._reports}
 
     def unchanged_offsets_in_steps(self, names: Iterable[str]) -> Steps[Mapping[str, CommittedOffsets]]:
@@ -306,21 +296,6 @@ class GroupStore:
             found[name] = unchanged
         return found
 
-    def take_ends(
-        self,
-        committed: Mapping[str, CommittedOffsets],
-        asked: Iterable[TopicPartition],
-        ends: Mapping[TopicPartition, tuple[int, float]],
-        starts: Mapping[TopicPartition, int],
-    ) -> None:
-        """Store start and end offsets, and add a lag sample for each committed partition.
-
-        Each end offset comes with its `time.monotonic()`. A partition that is in `asked` but not in `ends`
-        becomes unknown. `committed` must hold the offsets known when the ends were requested, because newer
-        ones would appear to be beyond the end.
-        """
-        self._write_blocking(self.ends_in_steps(committed, asked, ends, starts))
-
     def ends_in_steps(
         self,
         committed: Mapping[str, CommittedOffsets],
@@ -328,7 +303,12 @@ class GroupStore:
         ends: Mapping[TopicPartition, tuple[int, float]],
         starts: Mapping[TopicPartition, int],
     ) -> Steps[None]:
-        """Store start and end offsets and add lag samples incrementally. See `take_ends`."""
+        """Store start and end offsets, and add a lag sample for each committed partition, incrementally.
+
+        Each end offset comes with its `time.monotonic()`. A partition that is in `asked` but not in `ends`
+        becomes unknown. `committed` must hold the offsets known when the ends were requested, because newer
+        ones would appear to be beyond the end.
+        """
         self._reset_after_suspend()
         yield from self._ranges.take(ends, starts, asked)
         pace = StepTimer()
@@ -361,10 +341,6 @@ class GroupStore:
         self._mark_dirty(committed, has_lag=True)
         yield from self._prune_ranges()
 
-    def offsets_to_fetch(self, names: Iterable[str]) -> set[PartitionOffset]:
-        """Return the offsets of the first unread records that must be fetched to compute the groups' time lag."""
-        return run_steps_sync(self.offsets_to_fetch_in_steps(names))
-
     def offsets_to_fetch_in_steps(self, names: Iterable[str]) -> Steps[set[PartitionOffset]]:
         """Return the offsets of the first unread records that must be fetched, incrementally."""
         positions: set[PartitionOffset] = set()
@@ -385,10 +361,6 @@ class GroupStore:
         """Return where records may be waiting for the group's first commit in a partition."""
         record = self._ledger.records.get(name)
         return [] if record is None else (yield from record.unstarted.unchecked(self._ranges.starts))
-
-    def take_records(self, names: Iterable[str], found: FirstRecords) -> None:
-        """Store the first unread records that were fetched for these groups."""
-        self._write_blocking(self.records_in_steps(names, found))
 
     def records_in_steps(self, names: Iterable[str], found: FirstRecords) -> Steps[None]:
         """Store the first unread records that were fetched for these groups, incrementally."""
@@ -429,10 +401,6 @@ class GroupStore:
             record.stopped = habits.stop(time.time())
         self._mark_dirty((name,))
         yield
-
-    def keys_of(self, name: str) -> set[TopicPartition]:
-        """Return every partition of the topics that the group consumes."""
-        return run_steps_sync(self.keys_in_steps((name,)))
 
     def keys_in_steps(self, names: Iterable[str]) -> Steps[set[TopicPartition]]:
         """Return every partition of the topics that these groups consume, incrementally."""

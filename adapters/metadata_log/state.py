@@ -104,10 +104,6 @@ class NodeRegistry:
                 return False
         return True
 
-    def unfenced_ids(self) -> frozenset[int]:
-        """Return the IDs of the brokers that are registered and not fenced."""
-        return frozenset(broker.id for broker in self.brokers.values() if not broker.is_fenced)
-
     def list_brokers(self) -> list[Broker]:
         """Return the registered brokers in the cluster model's form, sorted by ID."""
         return [self._to_broker(self.brokers[broker]) for broker in sorted(self.brokers)]

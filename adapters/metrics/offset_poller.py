@@ -35,21 +35,16 @@ class _LeaderResponse(NamedTuple):
 
 
 class OffsetRangePoller:
-    """A poller of the start and end offsets of all partitions.
-
-    `must_wait_s` returns a pause in seconds, in addition to any that the traffic limit requires.
-    """
+    """A poller of the start and end offsets of all partitions."""
 
     def __init__(
         self,
         pool: OffsetsLinks,
         topics: Callable[[], TopicMap],
-        must_wait_s: Callable[[], float] = lambda: 0.0,
         interval_s: float = PERIOD_S,
     ) -> None:
         self._pool = pool
         self._topics = topics
-        self._must_wait_s = must_wait_s
         self._responses: dict[int, _LeaderResponse] = {}
         self._interval_s = self._period_s = interval_s
         self.silent: set[int] = set()
@@ -87,7 +82,6 @@ class OffsetRangePoller:
                     if leaders
                     else _CHECK_INTERVAL_S
                 )
-                await asyncio.sleep(self._must_wait_s())
                 await gate_of(self._pool).take_turn()
 
     async def _poll_leader(self, leader: int, parts: Parts) -> None:

@@ -58,12 +58,10 @@ def plan_drain(
     broker: int,
     selected: Collection[TopicPartition] | None = None,
     limit: float = DEFAULT_LIMIT,
-    *,
-    moves_others: bool = True,
 ) -> PlacementPlan:
     """Plan moving the selected partitions (all, if None) off a broker. This blocks.
 
-    With `moves_others`, other selected partitions of the same topics move too if that clearly lowers the fullest
+    Other selected partitions of the same topics move too if that clearly lowers the fullest
     destination. Raises ConfigError if the broker does not exist, or if a replica has nowhere to go.
     """
     if all(other.id != broker for other in layout.brokers):
@@ -75,7 +73,7 @@ def plan_drain(
     vacancies = [_Vacancy(index, broker) for index in chosen if broker in layout.partitions[index].replicas]
     _check_enough_brokers(placer.placement, vacancies, broker)
     # Any other topic could be protected, or require permissions that the drain itself does not.
-    topics = {layout.partitions[vacancy.partition].partition[0] for vacancy in vacancies if moves_others}
+    topics = {layout.partitions[vacancy.partition].partition[0] for vacancy in vacancies}
     bystanders = [
         index
         for index in chosen

@@ -135,10 +135,6 @@ class PollState:
         pools = {id(pool): pool for pool in (self.pool, self.controllers)}
         return [pair for pool in pools.values() for pair in pool.traffic().items()]
 
-    def must_wait_s(self) -> float:
-        """Return the seconds to pause in order to stay within the user's traffic limit."""
-        return gate_of(self.pool).wait_s()
-
     @property
     def expected_cluster_id(self) -> str | None:
         """Return the cluster ID that the user expects, or else the one that brokers reported."""

@@ -15,22 +15,3 @@ class ActivityChange(NamedTuple):
     """The time of the first traffic (start) or last traffic (end), in seconds since the epoch."""
     before: float
     """The topic's message rate before the change."""
-
-
-class TopicActivity:
-    """How long one topic has had no traffic."""
-
-    __slots__ = ("idle_since", "interval", "last_number", "moved_at", "moving", "number_before", "still")
-
-    def __init__(self) -> None:
-        self.idle_since: float | None = None
-        """The monotonic time of the first sample without traffic, or None if the topic is active or unmeasured."""
-        # Only the released `ActivityTracker` updates these.
-        self.moving = self.still = 0
-        self.moved_at = self.last_number = self.number_before = 0.0
-        self.interval = 1.0
-
-    @property
-    def stop_threshold(self) -> int:
-        """Return the number of samples without traffic after which `ActivityTracker` reports a stop."""
-        return 3 + round(12 * (self.interval - 1.0))

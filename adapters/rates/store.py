@@ -149,8 +149,8 @@ class RateStore:
         seconds = tick.clock - before if before is not None else tick.seconds
         track.shown.add(rate, seconds)
         track.missed, track.has_value, track.covers_from = 0, True, tick.clock
-        if rate or track.activity.idle_since is None:
-            track.activity.idle_since = None if rate else tick.clock
+        if rate or track.idle_since is None:
+            track.idle_since = None if rate else tick.clock
         if name not in self.topics:
             if not rate:
                 self._quiet.put(name, tick.clock - seconds)
@@ -171,7 +171,7 @@ class RateStore:
         """Record an incomplete sample. After repeated misses, the displayed rate is a lower bound or unknown."""
         measured = track.measured_rate(since)
         track.missed += 1
-        track.activity.idle_since = None
+        track.idle_since = None
         if measured > 0 and track.name not in self.topics:
             self._start_series(track.name, tick.began)
         if track.missed >= MAX_MISSED_SAMPLES or not track.has_value:
@@ -189,7 +189,7 @@ class RateStore:
         rate = track.rate()
         if not rate > 0:
             return
-        track.activity.idle_since = None
+        track.idle_since = None
         self._start_series(track.name, after)
         self.topics.fill(track.name, after, clock, rate)
         track.has_value, track.covers_from = True, clock

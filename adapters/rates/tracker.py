@@ -9,7 +9,6 @@ from typing import Final
 
 from ktui.adapters.cluster.partitions import Column, column, partitions_by_leader
 from ktui.adapters.cluster.topics import Topic
-from ktui.adapters.rates.activity import TopicActivity
 from ktui.adapters.rates.last_offsets import LastEndOffsets
 from ktui.adapters.rates.smoothing import SmoothedRate
 
@@ -33,12 +32,12 @@ class TopicRateTracker:
         "_epochs",
         "_leaders",
         "_offsets",
-        "activity",
         "cost_bytes",
         "covers_from",
         "groups",
         "has_value",
         "id",
+        "idle_since",
         "missed",
         "moved_at",
         "name",
@@ -66,7 +65,8 @@ class TopicRateTracker:
         self.moved_at = NEVER
         """The time of the last sample in which any end offset increased."""
         self.shown = SmoothedRate()
-        self.activity = TopicActivity()
+        self.idle_since: float | None = None
+        """The monotonic time of the first sample without traffic, or None if the topic is active or unmeasured."""
         self.has_value = False
         """Whether the topic's rate has ever been known."""
         self.covers_from: float | None = None

@@ -14,7 +14,7 @@ from ktui.adapters.records.filters.filter import Filter
 from ktui.adapters.records.record import Headers
 
 
-def is_withheld(masks: Masks, topic: str, part: RecordPart, headers: Headers = ()) -> bool:
+def is_withheld(masks: Masks, topic: str, part: RecordPart, headers: Headers) -> bool:
     """Return whether a visitor's masks forbid comparing the stored bytes of a key or value."""
     return masks.is_for_visitor and bool(masks.rules_for(topic, part, headers))
 

@@ -71,9 +71,7 @@ class TransactionPoller:
         on_scan: Callable[[TransactionsSnapshot], None] = lambda scan: None,
         *,
         timeout_s: float,
-        must_wait_s: Callable[[], float] = lambda: 0.0,
     ) -> None:
-        """`must_wait_s` returns a pause in seconds, in addition to any that the traffic limit requires."""
         self.pace = 1.0
         """The factor for the polling period. Values below 1 have no effect."""
         self._pool = pool
@@ -81,7 +79,6 @@ class TransactionPoller:
         self._snapshot = snapshot
         self._on_scan = on_scan
         self._timeout_s = timeout_s
-        self._must_wait_s = must_wait_s
         self._latest = NOT_SCANNED
         self._held: Mapping[TopicPartition, _Held] = {}
         self._offsets = OffsetScan()
@@ -100,7 +97,6 @@ class TransactionPoller:
             snapshot = self._snapshot()
             is_readable = snapshot.is_loaded and snapshot.brokers_loaded and not snapshot.is_unanswered
             if is_readable and self._due_in_s() <= 0 and not self._lock.locked():
-                await asyncio.sleep(self._must_wait_s())
                 await gate_of(self._pool).take_turn()
                 await self.scan(only_suspects=True)
 

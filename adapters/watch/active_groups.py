@@ -9,7 +9,7 @@ from math import inf
 from typing import Final
 
 from ktui.adapters.cluster.model import ClusterSnapshot
-from ktui.adapters.common.steps import Steps, run_steps, run_steps_sync
+from ktui.adapters.common.steps import Steps, run_steps
 from ktui.adapters.groups.activity.ledger import ActivityLedger
 from ktui.adapters.groups.activity.stored import decode_ledger, encode_ledger
 from ktui.adapters.groups.availability import Availability
@@ -35,32 +35,14 @@ class ActiveGroups:
         self._saved: object = None if self.ledger.records else {}
         self._saved_at, self._saved_revision = -inf, self.ledger.revision
 
-    @property
-    def groups(self) -> dict[str, LastActive]:
-        """Return when each group last had members."""
-        return self.ledger.last_active()
-
-    @groups.setter
-    def groups(self, groups: dict[str, LastActive]) -> None:
-        self.ledger.records.clear()
-        self.ledger.remember(groups)
-
     async def run(self, picture: Callable[[], ClusterState]) -> None:
         """Save the ledger whenever that is due, until cancelled."""
         while True:
             newest, now = picture(), time.time()
-            if type(self).update is not ActiveGroups.update:  # A subclass may rely on being called.
-                self.update(newest.groups, newest.snapshot, now)
-            elif self._is_due(now):
+            if self._is_due(now):
                 self._follow(newest.groups, newest.snapshot, now)
                 await asyncio.to_thread(self._save, await run_steps(self._encode(now)))
             await asyncio.sleep(UPDATE_INTERVAL_S)
-
-    def update(self, view: GroupsSnapshot, snapshot: ClusterSnapshot, now: float) -> None:
-        """Add the groups that have members, drop deleted ones, and save the result. This blocks on disk I/O."""
-        self._follow(view, snapshot, now)
-        if self._is_due(now):
-            self._save(run_steps_sync(self._encode(now)))
 
     def _follow(self, view: GroupsSnapshot, snapshot: ClusterSnapshot, now: float) -> None:
         """Update the ledger from a snapshot, for callers whose poller does not share it."""

@@ -8,14 +8,12 @@ from pathlib import Path
 from typing import Final
 
 from ktui.adapters.changes.admin import AdminClient
-from ktui.adapters.changes.reassignments.layout import build_layout, read_layout
+from ktui.adapters.changes.reassignments.layout import read_layout
 from ktui.adapters.changes.reassignments.partition_selection import (
-    RunningReassignments,
     TopicSelection,
     selected_partitions,
 )
 from ktui.adapters.changes.reassignments.reassignment_file import read_reassignment_file
-from ktui.adapters.client.requests.log_dirs import LogDirs
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.common.errors import ConfigError
@@ -116,30 +114,14 @@ class ReassignmentRequest:
         Raises ConfigError if a replica has nowhere to go, and RequestError if a topic does not exist.
         """
         layout = await read_layout(admin, snapshot, timeout_s)
-        return await asyncio.to_thread(self._plan_on, layout, snapshot, moves_others=True)
+        return await asyncio.to_thread(self._plan_on, layout, snapshot)
 
-    def plan_moves(
-        self, snapshot: ClusterSnapshot, running: RunningReassignments
-    ) -> Mapping[TopicPartition, Replicas]:
-        """Plan from the sizes in a snapshot, without querying the cluster. This serves the released `chosen`."""
-        sizes = snapshot.sizes
-        reports = {
-            broker: LogDirs(sizes.directories.get(broker, ()), held)
-            for broker, held in sizes.replicas.items()
-        }
-        plan = self._plan_on(build_layout(snapshot, reports, running), snapshot, moves_others=False)
-        return {move.partition: move.after for move in plan.moves}
-
-    def _plan_on(
-        self, layout: ClusterLayout, snapshot: ClusterSnapshot, *, moves_others: bool
-    ) -> PlacementPlan:
+    def _plan_on(self, layout: ClusterLayout, snapshot: ClusterSnapshot) -> PlacementPlan:
         selected = {key for key, _ in selected_partitions(snapshot, self.topics)}
         if self.factor is not None:
             return plan_replication_factor(layout, self.factor, selected, self.limit)
         assert self.from_broker is not None
-        return plan_drain(
-            layout, self.from_broker, selected if self.topics else None, self.limit, moves_others=moves_others
-        )
+        return plan_drain(layout, self.from_broker, selected if self.topics else None, self.limit)
 
 
 EMPTY_REASSIGNMENT_REQUEST: Final = ReassignmentRequest()

@@ -152,10 +152,6 @@ class ConnectionOpener:
             if renewed.identity != current.identity:
                 self._apply_tls(renewed, create_ssl_context(renewed))
 
-    def wish(self) -> None:
-        """Call `retry_now`; this is its released name."""
-        self.retry_now()
-
     def retry_now(self) -> None:
         """Allow a connection immediately, even if the credentials or the tunnel were rejected."""
         self.logins.retry_now()

@@ -344,10 +344,6 @@ class BrokerPool:
             self.network.node(address).outdated_before = opened_before
             self.retry_now(address)
 
-    def wish(self) -> None:
-        """Call `retry_now` for all nodes; this is its released name."""
-        self.retry_now()
-
     @property
     def login_wait_s(self) -> float:
         """The seconds until rejected credentials are tried again.

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import math
 from collections import defaultdict
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from functools import lru_cache
 from typing import Final, NamedTuple
 
@@ -67,16 +67,6 @@ def find_throughput_causes(facts: GroupFacts) -> Iterator[Finding]:
         yield _slow_members_finding(
             facts, lagging, LagCause.TOO_FEW_MEMBERS if would_help else LagCause.TOO_SLOW
         )
-
-
-def _rule_for_cause(cause: LagCause) -> Callable[[GroupFacts], Iterator[Finding]]:
-    """Return a rule that yields only the throughput findings with this cause."""
-    return lambda facts: (finding for finding in find_throughput_causes(facts) if finding.cause is cause)
-
-
-hot_partition = _rule_for_cause(LagCause.HOT_PARTITION)
-too_few_members = _rule_for_cause(LagCause.TOO_FEW_MEMBERS)
-too_slow = _rule_for_cause(LagCause.TOO_SLOW)
 
 
 def is_undecided(facts: GroupFacts) -> bool:

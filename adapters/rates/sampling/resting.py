@@ -33,5 +33,5 @@ def resting_topics(
 
 def is_idle(track: TopicRateTracker, clock: float) -> bool:
     """Return whether all samples of the last `REST_AFTER_S` have been complete and shown no traffic."""
-    since = track.activity.idle_since
+    since = track.idle_since
     return since is not None and clock - since >= REST_AFTER_S and not track.has_offline_partition

@@ -137,7 +137,7 @@ def dial(
     sockaddr: tuple[str, int],
     name: str,
     tls: ssl.SSLContext | None,
-    via: Tunnel | None = None,
+    via: Tunnel | None,
     *,
     at_step: Callable[[ConnectStep], None] = lambda step: None,
 ) -> socket.socket:

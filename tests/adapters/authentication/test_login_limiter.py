@@ -9,7 +9,7 @@ import pytest
 
 from ktui.adapters.authentication.login_limiter import ClusterLoginLimiter
 from ktui.adapters.common.addresses import Address
-from ktui.adapters.common.errors import AuthenticationError, ConnectStep
+from ktui.adapters.common.errors import AuthenticationError, ConnectStep, FailureKind
 
 
 async def rejections(revoked_after: int, *bursts: Iterable[int]) -> int:
@@ -22,7 +22,7 @@ async def rejections(revoked_after: int, *bursts: Iterable[int]) -> int:
             await asyncio.sleep(0)
         attempts += 1
         if attempts > revoked_after:
-            raise AuthenticationError("broker", ConnectStep.SASL, "wrong password")
+            raise AuthenticationError("broker", ConnectStep.SASL, "wrong password", FailureKind.SASL)
 
     for burst in bursts:
         addresses = (Address("127.0.0.1", 9092 + broker) for broker in burst)

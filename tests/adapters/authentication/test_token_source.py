@@ -58,7 +58,9 @@ def test_token_without_expires_in_is_cached_by_its_exp_claim_unless_it_is_from_a
     with another_endpoint() as endpoint:
         endpoint.reply = (200, json.dumps({"access_token": token}).encode())
         url = (tmp_path / "token").as_uri() if from_file else endpoint.url
-        assert fetch_oauth_token(OAuthLogin(url, "id", Secret("s")))[1] == pytest.approx(lifetime_s, rel=0.1)
+        assert fetch_oauth_token(OAuthLogin(url, "id", Secret("s")), via=None, trust=None)[
+            1
+        ] == pytest.approx(lifetime_s, rel=0.1)
 
 
 @pytest.fixture

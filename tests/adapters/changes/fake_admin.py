@@ -24,7 +24,7 @@ from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.cluster.model import Mode
 from ktui.adapters.cluster.partitions import Partition
 from ktui.adapters.common.addresses import Address
-from ktui.adapters.common.errors import AdapterError, ConnectError, ConnectStep, RequestError
+from ktui.adapters.common.errors import AdapterError, ConnectError, ConnectStep, FailureKind, RequestError
 from ktui.adapters.records.writing.new_records import NewRecord, ProduceResult
 from tests.adapters.changes.responding_link import RespondingLink
 
@@ -231,7 +231,9 @@ class _FakePool:
 
     def link(self, node: int | Address, lane: Lane, *, timeout_s: float, is_urgent: bool = False) -> Link:
         if node in self.admin.dead:
-            raise ConnectError(f"broker {node}", ConnectStep.CONNECT, "connection refused")
+            raise ConnectError(
+                f"broker {node}", ConnectStep.CONNECT, "connection refused", FailureKind.REFUSED
+            )
         return self.admin.link
 
     def bootstrap_link(self, lane: Lane, *, timeout_s: float, is_urgent: bool = False) -> Link:

@@ -18,6 +18,7 @@ from ktui.adapters.common.errors import (
     ConnectError,
     ConnectionLostError,
     ConnectStep,
+    FailureKind,
     UnknownOutcomeError,
 )
 from tests.adapters.changes.audit_lines import Make, phases
@@ -92,7 +93,10 @@ async def test_change_is_audited_as_not_sent_if_the_connection_is_refused(
 ) -> None:
     operator = operator_of()
     plan = await operator.plan(CreateTopic("orders", 1, 1))
-    admin.error, admin.takes_effect = ConnectError("one:9092", ConnectStep.CONNECT, "refused"), False
+    admin.error, admin.takes_effect = (
+        ConnectError("one:9092", ConnectStep.CONNECT, "refused", FailureKind.REFUSED),
+        False,
+    )
     with pytest.raises(ConnectError):
         await operator.apply(plan)
     assert phases(paths)[-1] == ("result", "not sent")
@@ -118,7 +122,10 @@ async def test_saved_topic_definition_is_discarded_if_the_delete_request_was_nev
     admin.put("orders", ((1,),))
     operator = operator_of()
     plan = await operator.plan(DeleteTopic("orders"))
-    admin.error, admin.takes_effect = ConnectError("one:9092", ConnectStep.CONNECT, "refused"), False
+    admin.error, admin.takes_effect = (
+        ConnectError("one:9092", ConnectStep.CONNECT, "refused", FailureKind.REFUSED),
+        False,
+    )
     with pytest.raises(ConnectError):
         await operator.apply(plan, typed="orders")
     assert list(paths.definitions.iterdir()) == []
@@ -186,7 +193,7 @@ async def test_connection_error_says_that_nothing_was_changed_if_the_request_was
     plan = await operator.plan(change)
 
     async def fail_to_connect() -> ClusterInfo:
-        raise ConnectError("one:9092", ConnectStep.CONNECT, "connection refused")
+        raise ConnectError("one:9092", ConnectStep.CONNECT, "connection refused", FailureKind.REFUSED)
 
     admin.identity = fail_to_connect  # type: ignore[method-assign]
     with pytest.raises(ConnectError, match=f"^{undone}: one:9092: connect: connection refused$"):

@@ -35,6 +35,7 @@ from ktui.adapters.common.errors import (
     AuthorizationError,
     ConnectError,
     ConnectStep,
+    FailureKind,
     NoResponseError,
     RequestError,
 )
@@ -280,7 +281,7 @@ async def test_topic_defaults_come_from_the_first_responsive_broker(
 ) -> None:
     async def configs(link: Any, broker_id: int, *, keys: Collection[str]) -> Mapping[str, ConfigValue]:
         if broker_id == 1:
-            raise ConnectError("host1:9092", ConnectStep.CONNECT, "refused")
+            raise ConnectError("host1:9092", ConnectStep.CONNECT, "refused", FailureKind.REFUSED)
         texts = {
             "num.partitions": "6",
             "default.replication.factor": "3",

@@ -25,6 +25,7 @@ from ktui.adapters.common.errors import (
     ConnectError,
     ConnectionLostError,
     ConnectStep,
+    FailureKind,
     NoResponseError,
     ProtocolError,
     RequestError,
@@ -35,7 +36,7 @@ from tests.support.patience import PATIENCE_S
 
 ORDERS = [("orders", 0), ("orders", 1), ("orders", 2)]
 ENDS = {("orders", 0): 100, ("orders", 1): 101, ("orders", 2): 102}
-REFUSED = ConnectError("host2:9092", ConnectStep.CONNECT, "refused")
+REFUSED = ConnectError("host2:9092", ConnectStep.CONNECT, "refused", FailureKind.REFUSED)
 NOT_CONTROLLER = ChangeResult(ErrorCode.NOT_CONTROLLER)
 
 

@@ -34,6 +34,8 @@ def test_authentication_failure_on_one_broker_takes_precedence_over_a_refused_co
 
 
 def test_authentication_failure_is_among_the_few_failures_that_the_message_lists() -> None:
-    silent = [ConnectError(f"a:{port}", ConnectStep.CONNECT, "timed out") for port in range(5)]
+    silent = [
+        ConnectError(f"a:{port}", ConnectStep.CONNECT, "timed out", FailureKind.OTHER) for port in range(5)
+    ]
     rejecting = ConnectError("b:1", ConnectStep.SASL, "wrong password", FailureKind.SASL)
     assert "wrong password" in str(AllAddressesFailedError([*silent, rejecting]))

@@ -17,11 +17,11 @@ from ktui.adapters.cluster.min_isr import has_strict_min_isr
 from ktui.adapters.cluster.model import Controller
 from ktui.adapters.cluster.topics import TopicSettings
 from ktui.adapters.live.reducer import TimelineReducer
-from ktui.tui.cli.cluster.status_check import health_exit_code
 from ktui.tui.cli.cluster.status_json import count_unhealthy_partitions, unhealthy_partitions
 from ktui.tui.cli.exits import ExitCode
 from tests.adapters.cluster.clusters import broker, partition, stamp, state
 from tests.support.clusters.tables import build_table
+from tests.tui.cli.cluster.exit_codes import status_exit_code
 
 ONE_REPLICA = build_table([partition(0, replicas=(1,), isr=(1,))])
 
@@ -89,5 +89,5 @@ def test_partitions_under_min_isr_are_recounted_when_topics_change_on_kafka_3_6(
 
 
 def test_min_isr_above_the_replication_factor_fails_the_health_check_before_kafka_3_7() -> None:
-    assert health_exit_code(cluster("3.6", "3.6", "3.6").snapshot) is ExitCode.UNHEALTHY
-    assert health_exit_code(cluster("3.7", "3.7", "3.7").snapshot) is ExitCode.DONE
+    assert status_exit_code(cluster("3.6", "3.6", "3.6").snapshot) is ExitCode.UNHEALTHY
+    assert status_exit_code(cluster("3.7", "3.7", "3.7").snapshot) is ExitCode.DONE

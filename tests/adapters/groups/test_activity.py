@@ -25,6 +25,7 @@ from ktui.adapters.problems.tracker import ProblemsSnapshot
 from ktui.tui.cells.group_attention import attention_rank, has_just_stopped
 from ktui.tui.cells.lag_cells import catch_up_cell, status_cell
 from tests.adapters.groups.problem_builders import NOW, detail, found, part, view
+from tests.adapters.groups.store_steps import take_list
 from tests.adapters.groups.watched_group import KEY, WatchedGroup, end_at
 
 INCIDENTS = {
@@ -166,7 +167,7 @@ def test_broker_clock_that_is_ahead_does_not_hide_a_stall_after_a_return(monkeyp
 
 def test_broker_clock_that_is_behind_cannot_date_a_stall_before_the_group_existed(monkeypatch) -> None:
     group = WatchedGroup(monkeypatch, lambda at: end_at(0), ahead_s=-420)
-    group._book.take_list(1, (), [1])
+    take_list(group._book, 1, (), [1])
     group.status(10, watched_s=0)
     log = GroupCommitPatterns({KEY: CommitPattern(end_at(0), group.clock.now - 430, 60)})
     run_steps_sync(group._book.commit_patterns_in_steps("g", log))

@@ -19,6 +19,7 @@ from ktui.adapters.groups.reading import GroupReport
 from ktui.adapters.groups.unread import FirstRecord
 from ktui.tui.views.causes.explanations import no_cause_message
 from tests.adapters.groups.causes import fact_builders
+from tests.adapters.groups.store_steps import offsets_to_fetch, take_ends, take_records
 from tests.adapters.groups.watched_group import Clock
 
 NOTE = {("group-off-by-one", "note")}
@@ -51,11 +52,11 @@ class Group:
             committed = {key: Committed(offsets[key[1]][0]) for key in keys}
             store.take_groups({"g": GroupReport(seen, committed)}, self.clock.now, shows=False)
             ends = {key: (offsets[key[1]][1], self.clock.now) for key in keys}
-            store.take_ends(store.committed(["g"]), keys, ends, dict.fromkeys(keys, start))
-            for place in store.offsets_to_fetch(["g"]):
+            take_ends(store, store.committed(["g"]), keys, ends, dict.fromkeys(keys, start))
+            for place in offsets_to_fetch(store, ["g"]):
                 written_ms = round(1000 * self._written[place.partition, place.offset])
                 record = FirstRecord(place.offset, written_ms, offsets[place.partition][1])
-                store.take_records(["g"], {place: record})
+                take_records(store, ["g"], {place: record})
             found = {
                 (str(one.kind), str(one.severity))
                 for one in self._rules.detect(store.view, ClusterSnapshot())

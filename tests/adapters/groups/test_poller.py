@@ -258,7 +258,6 @@ async def test_group_reader_returns_the_groups_of_all_reachable_coordinators_and
         assert list(groups) == names(0, 5)
         details = await reader.details([groups[name] for name in names(1, 2)])
         assert {name: detail.lag for name, detail in details.items()} == dict.fromkeys(names(1, 2), LAG)
-        assert [group.name for group in await reader.readers_of(TOPIC)] == names(1, 2)
         await two.stop()
         assert list(await reader.list_all()) == names(0, 3)
         assert [fault.where for fault in reader.faults] == ["broker 2"]

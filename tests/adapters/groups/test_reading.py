@@ -15,6 +15,7 @@ from ktui.adapters.groups.model import GroupDetail, GroupListing, GroupType
 from ktui.adapters.groups.reading import read_groups
 from ktui.adapters.groups.store import GroupStore
 from tests.adapters.changes.responding_link import RespondingLink
+from tests.adapters.groups.store_steps import take_ends
 
 HIDDEN = 29
 NONE: frozenset[str] = frozenset()
@@ -40,7 +41,7 @@ class Coordinator(RespondingLink):
         book = GroupStore()
         book.take_groups(await read_groups(self, [self.listed]), 1.0)  # type: ignore[arg-type]
         ends = {(topic, 0): (5, 1.0) for topic in self.committed & self.visible}
-        book.take_ends(book.committed(["g"]), ends.keys(), ends, dict.fromkeys(ends, 0))
+        take_ends(book, book.committed(["g"]), ends.keys(), ends, dict.fromkeys(ends, 0))
         return book.view.details["g"]
 
     def _classic(self, _: Any) -> Mapping[str, Any]:

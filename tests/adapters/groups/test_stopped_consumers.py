@@ -28,6 +28,7 @@ from ktui.adapters.problems.limits import ProblemLimits
 from ktui.adapters.problems.model import ProblemKind, Severity
 from ktui.tui.problems.descriptions import problem_title
 from tests.adapters.groups.problem_builders import NOW, detail, found, part, view
+from tests.adapters.groups.store_steps import take_ends, take_records
 from tests.adapters.groups.watched_group import WatchedGroup, end_at
 from tests.support.leftovers.membership import membership_times
 
@@ -174,7 +175,7 @@ def test_memberless_group_is_reported_as_losing_records_only_on_topics_with_rece
     store.take_groups({"g": GroupReport(GroupDescription("g", "Empty", (), ""), offsets)}, now + 400)
     for _ in range(2):
         ends = dict.fromkeys(offsets, (9, time.monotonic()))
-        store.take_ends(store.committed(["g"]), offsets, ends, {old: 9, orders: 0})
+        take_ends(store, store.committed(["g"]), offsets, ends, {old: 9, orders: 0})
     commits = {
         key: Commits(array("q", [round(1000 * at)]), array("q", [offsets[key].offset]))
         for key, at in ((old, now - topic_idle_s), (orders, now))
@@ -184,7 +185,7 @@ def test_memberless_group_is_reported_as_losing_records_only_on_topics_with_rece
             "g", GroupCommitPatterns({}, last_active=last_active(GroupLog("g", commits)))
         )
     )
-    store.take_records((), {})
+    take_records(store, (), {})
     assert [kind for kind, _ in kinds(store.view.details["g"])] == expected
 
 

@@ -23,6 +23,7 @@ from ktui.adapters.groups.reading import GroupReport
 from ktui.adapters.groups.requests.group_offsets import CommittedOffsets
 from ktui.adapters.groups.store import GroupStore
 from ktui.adapters.groups.unread import FirstRecord
+from tests.adapters.groups.store_steps import keys_of, offsets_to_fetch, take_ends, take_list, take_records
 
 Ends = Mapping[TopicPartition, tuple[int, float]]
 
@@ -46,7 +47,7 @@ def store_end_offsets(
 ) -> None:
     """Store end offsets for partitions that all start at 0."""
     starts = dict.fromkeys(ends, 0)
-    book.take_ends(book.committed([name]), ends.keys() if requested is None else requested, ends, starts)
+    take_ends(book, book.committed([name]), ends.keys() if requested is None else requested, ends, starts)
 
 
 def member(name: str, **topics: tuple[int, ...]) -> Member:
@@ -63,7 +64,7 @@ def test_group_details_show_lag_and_owner_per_partition() -> None:
     store_group(book, "g", seen("g", ours), {("orders", 0): Committed(5), ("orders", 1): Committed(7)})
     detail = book.view.details["g"]
     assert detail.lag is None
-    keys = book.keys_of("g")
+    keys = keys_of(book, "g")
     assert keys == {("orders", 0), ("orders", 1), ("orders", 2)}
     store_end_offsets(book, "g", {("orders", 0): (9, 1.0), ("orders", 1): (9, 1.0), ("orders", 2): (3, 1.0)})
     detail = book.view.details["g"]
@@ -92,7 +93,7 @@ def test_commit_made_while_end_offsets_are_requested_is_not_reported_as_beyond_t
     store_group(book, "g", None, {("t", 0): Committed(5)})
     before = book.committed(["g"])
     store_group(book, "g", None, {("t", 0): Committed(12)})
-    book.take_ends(before, {("t", 0)}, {("t", 0): (10, 1.0)}, {})
+    take_ends(book, before, {("t", 0)}, {("t", 0): (10, 1.0)}, {})
     assert (book.view.details["g"].lag, book.view.details["g"].status) == (5, None)
 
 
@@ -148,18 +149,18 @@ def test_details_of_the_oldest_groups_are_evicted_when_the_cache_is_full(
 
 def test_details_of_a_deleted_group_are_removed_from_the_cache() -> None:
     book = GroupStore()
-    book.take_list(1, (listed("a"), listed("b")), [1])
+    take_list(book, 1, (listed("a"), listed("b")), [1])
     for name in ("a", "b"):
         store_group(book, name, None, {("t", 0): Committed(5)})
     requested = book.committed(["a", "b"])
-    book.take_list(1, (listed("b"),), [1])
-    book.take_ends(requested, {("t", 0)}, {("t", 0): (10, 1.0)}, {("t", 0): 0})
+    take_list(book, 1, (listed("b"),), [1])
+    take_ends(book, requested, {("t", 0)}, {("t", 0): (10, 1.0)}, {("t", 0): 0})
     assert book.view.details.keys() == {"b"}
 
 
 def test_lag_of_an_off_screen_group_is_published_once_end_offsets_arrive() -> None:
     book = GroupStore()
-    book.take_list(1, (listed("a", state="Empty"),), [1])
+    take_list(book, 1, (listed("a", state="Empty"),), [1])
     book.take_groups({"a": GroupReport(None, {("t", 0): Committed(5)})}, 1.0, shows=False)
     assert not book.view.details
     for at in (0.0, 60.0):
@@ -170,7 +171,7 @@ def test_lag_of_an_off_screen_group_is_published_once_end_offsets_arrive() -> No
 
 def test_ten_minutes_of_lag_history_are_kept_for_off_screen_groups(monkeypatch: pytest.MonkeyPatch) -> None:
     book, now = GroupStore(), 1_000_000.0
-    book.take_list(1, (listed("a", state="Empty"),), [1])
+    take_list(book, 1, (listed("a", state="Empty"),), [1])
     for minute in range(15):
         monkeypatch.setattr(time, "time", lambda at=now + 60 * minute: at)
         book.take_groups({"a": GroupReport(None, {("t", 0): Committed(5)})}, time.time(), shows=False)
@@ -184,14 +185,14 @@ def test_first_unread_record_is_fetched_once_during_a_consumer_stall() -> None:
     now = time.monotonic()
     store_end_offsets(book, "g", {("t", 0): (10, now - 1), ("t", 1): (10, now - 1)})
     place = PartitionOffset("t", 0, 5)
-    assert book.offsets_to_fetch(["g"]) == {place}
+    assert offsets_to_fetch(book, ["g"]) == {place}
     written_ms = round(1_000 * (time.time() - 90))
-    book.take_records(["g"], {place: FirstRecord(5, written_ms, 10)})
+    take_records(book, ["g"], {place: FirstRecord(5, written_ms, 10)})
     detail = book.view.details["g"]
     assert detail.behind_s == pytest.approx(90, abs=2)
     assert [part.behind_s for part in detail.parts or ()] == [detail.behind_s, 0.0]
     store_end_offsets(book, "g", {("t", 0): (12, now), ("t", 1): (10, now)})
-    assert book.offsets_to_fetch(["g"]) == set()
+    assert offsets_to_fetch(book, ["g"]) == set()
 
 
 def test_time_lag_is_interpolated_from_earlier_end_offsets_without_fetching_a_record() -> None:
@@ -199,7 +200,7 @@ def test_time_lag_is_interpolated_from_earlier_end_offsets_without_fetching_a_re
     for end, at in ((100, now - 10), (200, now - 5), (300, now)):
         store_group(book, "g", None, {("t", 0): Committed(150)})
         store_end_offsets(book, "g", {("t", 0): (end, at)})
-    assert book.offsets_to_fetch(["g"]) == set()
+    assert offsets_to_fetch(book, ["g"]) == set()
     assert book.view.details["g"].behind_s == pytest.approx(7.5, abs=1)
 
 
@@ -207,8 +208,8 @@ def test_transaction_markers_are_not_lag() -> None:
     book = GroupStore()
     store_group(book, "g", None, {("t", 0): Committed(5)})
     store_end_offsets(book, "g", {("t", 0): (6, 1.0)})
-    (place,) = book.offsets_to_fetch(["g"])
-    book.take_records(["g"], {place: FirstRecord(6, None, 6)})
+    (place,) = offsets_to_fetch(book, ["g"])
+    take_records(book, ["g"], {place: FirstRecord(6, None, 6)})
     detail = book.view.details["g"]
     assert (detail.lag, detail.behind_s, detail.status) == (0, 0.0, LagStatus.OK)
     store_end_offsets(book, "g", {("t", 0): (8, 2.0)})
@@ -219,8 +220,8 @@ def test_group_at_the_last_stable_offset_is_reported_as_blocked_by_an_open_trans
     book = GroupStore()
     store_group(book, "g", None, {("t", 0): Committed(5)})
     store_end_offsets(book, "g", {("t", 0): (9, 1.0)})
-    (place,) = book.offsets_to_fetch(["g"])
-    book.take_records(["g"], {place: FirstRecord(5, 1_000, 5)})
+    (place,) = offsets_to_fetch(book, ["g"])
+    take_records(book, ["g"], {place: FirstRecord(5, 1_000, 5)})
     assert book.view.details["g"].status is LagStatus.OPEN_TRANSACTION
 
 
@@ -251,7 +252,7 @@ def test_search_for_the_consumers_of_a_topic_returns_partial_results_while_it_ru
 @pytest.mark.thorough
 def test_offset_cache_stays_bounded_while_topics_are_created_and_deleted() -> None:
     book = GroupStore()
-    book.take_list(1, (listed("g"),), [1])
+    take_list(book, 1, (listed("g"),), [1])
     kept = set()
     for day in range(5_000):
         key = (f"tmp-{day}", 0)
@@ -266,7 +267,7 @@ def test_group_store_keeps_no_state_for_removed_groups_and_coordinators() -> Non
     book, now = GroupStore(), time.monotonic()
     for number in range(3_000):
         name, broker = f"g-{number}", number // 10
-        book.take_list(broker, (listed(name, broker),), [broker], now + 10 * number)
+        take_list(book, broker, (listed(name, broker),), [broker], now + 10 * number)
         store_group(book, name, None, {("t", number): Committed(1)})
         store_end_offsets(book, name, {("t", number): (5, float(number))})
     tables = [book.view.by_name, book.view.details, book._reports, book._series, *vars(book._lists).values()]
@@ -308,8 +309,8 @@ def test_time_lag_includes_the_time_that_the_host_was_asleep(monkeypatch: pytest
         clocks[0], clocks[1] = clocks[0] + passed_s, clocks[1] + passed_s + slept_s
         store_group(book, "g", None, {("t", 0): Committed(5)})
         store_end_offsets(book, "g", {("t", 0): (end, clocks[0])})
-        if book.offsets_to_fetch(["g"]):
-            book.take_records(["g"], {place: FirstRecord(5, 1_700_000_000_000 - 60_000, 10)})
+        if offsets_to_fetch(book, ["g"]):
+            take_records(book, ["g"], {place: FirstRecord(5, 1_700_000_000_000 - 60_000, 10)})
         return book.view.details["g"].behind_s
 
     assert poll(0) == 60
@@ -369,8 +370,8 @@ def test_expired_transaction_marker_does_not_count_as_a_lost_record(first_record
     book, key = GroupStore(), ("t", 0)
     store_group(book, "g", None, {key: Committed(5)})
     store_end_offsets(book, "g", {key: (6, time.monotonic())})
-    (place,) = book.offsets_to_fetch(["g"])
-    book.take_records(["g"], {place: FirstRecord(first_record, None, 6)})
+    (place,) = offsets_to_fetch(book, ["g"])
+    take_records(book, ["g"], {place: FirstRecord(first_record, None, 6)})
     for _ in range(2):
-        book.take_ends(book.committed(["g"]), [key], {key: (6, time.monotonic())}, {key: 6})
+        take_ends(book, book.committed(["g"]), [key], {key: (6, time.monotonic())}, {key: 6})
     assert book.view.details["g"].lost == lost

@@ -25,6 +25,7 @@ from ktui.adapters.groups.uncommitted import find_uncommitted
 from ktui.adapters.live.problem_detector import ProblemDetector
 from ktui.adapters.recordings.derived.group_codec import decode_group, encode_group
 from ktui.tui.cells.lag_cells import lag_cell
+from tests.adapters.groups.store_steps import keys_of, take_ends, take_list
 from tests.adapters.groups.watched_group import Clock
 from tests.tui.builders import kraft, partition, topic
 
@@ -39,12 +40,12 @@ def test_only_uncommitted_partitions_that_may_hold_records_qualify_the_lag(seed:
     offsets = {key: Committed(10) for key, kind in states.items() if kind == "consumed"}
     store, report = GroupStore(), GroupReport(GroupDescription("g", "Empty", (), ""), offsets)
     run_steps_sync(store.groups_in_steps({"g": report}, time.time(), topics=SNAPSHOT.topics))
-    ranges = {key: RANGES[states[key]] for key in store.keys_of("g") if states[key] in RANGES}
+    ranges = {key: RANGES[states[key]] for key in keys_of(store, "g") if states[key] in RANGES}
     # The poller reads a log start only where one of these offsets is before the end.
     unchanged = run_steps_sync(store.unchanged_offsets_in_steps(["g"]))["g"]
     starts = {key: start for key, (start, end) in ranges.items() if unchanged[key].offset < end}
-    store.take_ends(
-        store.committed(["g"]), states, {key: (end, 1.0) for key, (_, end) in ranges.items()}, starts
+    take_ends(
+        store, store.committed(["g"]), states, {key: (end, 1.0) for key, (_, end) in ranges.items()}, starts
     )
 
     detail = store.view.details["g"]
@@ -76,14 +77,14 @@ def test_off_screen_group_is_stuck_if_records_arrive_in_an_assigned_partition_th
         monkeypatch.setattr(module, "time", clock)
     store, offsets = GroupStore(), {("orders", 0): Committed(10)} if has_offset else {}
     seen = GroupDescription("g", "Stable", (Member("m", None, "c", "h", {"orders": assigned}),), "range")
-    store.take_list(1, (GroupListing("g", 1, GroupType.CLASSIC, "consumer", "Stable"),), [1])
+    take_list(store, 1, (GroupListing("g", 1, GroupType.CLASSIC, "consumer", "Stable"),), [1])
     for at in range(0, 420, 20):
         clock.now += 20
         is_described = not offsets or (at and may_be_stuck(store.view.details["g"]))
         reports = {"g": GroupReport(seen if is_described else None, offsets)}
         run_steps_sync(store.groups_in_steps(reports, clock.now, shows=False, topics=SNAPSHOT.topics))
         ends = {("orders", 0): (10, clock.now), ("orders", 1): (10 + per_s * at, clock.now)}
-        store.take_ends(store.committed(["g"]), ends, ends, {})
+        take_ends(store, store.committed(["g"]), ends, ends, {})
 
     assert (
         "group-stuck:g" in ProblemDetector().check(SNAPSHOT, store.view, now=clock.now).by_key

@@ -36,6 +36,7 @@ from ktui.adapters.groups.schedule import MIN_CYCLE_S, PRIORITY_CYCLE_S
 from ktui.adapters.groups.store import GroupStore
 from ktui.adapters.groups.unread import FirstRecord
 from ktui.adapters.problems.model import Problem
+from tests.adapters.groups.store_steps import offsets_to_fetch, take_ends, take_list, take_records
 
 PER_S: Final = 10
 """The records produced per second."""
@@ -121,26 +122,27 @@ class WatchedGroup:
         if members and at >= self._rebalances_from:
             state, members = "PreparingRebalance", tuple(replace(each, assigned={}) for each in members)
         book = self._book
-        book.take_list(1, (GroupListing("g", 1, GroupType.CLASSIC, "consumer", state),), [1])
+        take_list(book, 1, (GroupListing("g", 1, GroupType.CLASSIC, "consumer", state),), [1])
         seen = GroupDescription("g", state, members, "range") if is_close else None
         offsets = {KEY: Committed(self._reads(at)), **self._old_offsets}
         report = GroupReport(seen, offsets)
         book.take_groups({"g": report}, now, shows=False)
         end = round(PER_S * (at + 10_000))
         asked = run_steps_sync(book.unchanged_offsets_in_steps(["g"]))["g"]
-        book.take_ends(
+        take_ends(
+            book,
             book.committed(["g"]),
             offsets,
             dict.fromkeys(offsets, (end, now)),
             dict.fromkeys(asked, self._starts(at)),
         )
         for place in (
-            book.offsets_to_fetch(["g"])
+            offsets_to_fetch(book, ["g"])
             if is_close or needs_record_timestamps(book.view.details["g"])
             else ()
         ):
             written_ms = round(1000 * (self._begins + place.offset / PER_S - 10_000 + self._ahead_s))
-            book.take_records(["g"], {place: FirstRecord(place.offset, written_ms, end)})
+            take_records(book, ["g"], {place: FirstRecord(place.offset, written_ms, end)})
         self._turns.offer(book.view.details.values())
         if self._has_log and self._turns.next():
             run_steps_sync(
@@ -148,7 +150,7 @@ class WatchedGroup:
                     "g", GroupCommitPatterns(commit_patterns_by_partition(self._log(at)))
                 )
             )
-            book.take_records((), {})
+            take_records(book, (), {})
         return self._rules.detect(book.view, ClusterSnapshot())
 
     def _log(self, now: float) -> GroupLog:

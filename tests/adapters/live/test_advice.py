@@ -52,12 +52,12 @@ def test_advice_to_disable_tls_says_that_the_connection_would_be_unencrypted() -
     reason = "the port does not use TLS"
     assert "to connect without encryption" in connection_advice(ConnectStep.TLS, reason)
     assert "to connect without encryption" in with_advice(
-        ZooKeeperConnectError("z:2181", ConnectStep.TLS, reason)
+        ZooKeeperConnectError("z:2181", ConnectStep.TLS, reason, FailureKind.OTHER)
     )
 
 
 def test_connection_advice_is_appended_to_the_error_message() -> None:
-    refused = ConnectError("b:9092", ConnectStep.CONNECT, "connection refused")
+    refused = ConnectError("b:9092", ConnectStep.CONNECT, "connection refused", FailureKind.REFUSED)
     assert with_advice(refused).startswith("b:9092: connect: connection refused; check the port")
     assert with_advice(AllAddressesFailedError([refused, refused])).count("; check the port") == 1
     closed = ConnectionLostError("b:9092: SASL: closed; the listener may require authentication")
@@ -91,7 +91,8 @@ def test_connection_advice_is_appended_to_the_error_message() -> None:
 def test_zookeeper_connection_error_gets_zookeeper_specific_advice(
     step: ConnectStep, reason: str, words: str
 ) -> None:
-    message = with_advice(ZooKeeperConnectError("zk:2181", step, reason))
+    kind = FailureKind.REFUSED if reason == "connection refused" else FailureKind.OTHER
+    message = with_advice(ZooKeeperConnectError("zk:2181", step, reason, kind))
     assert message.startswith(f"ZooKeeper zk:2181: {step}: {reason}; ")
     assert words in message
     assert "security.protocol" not in message
@@ -101,7 +102,7 @@ def test_zookeeper_connection_error_gets_zookeeper_specific_advice(
 def test_advice_for_a_tls_or_sasl_timeout_points_to_the_network_rather_than_credentials(
     step: ConnectStep,
 ) -> None:
-    message = with_advice(ConnectError("b:9093", step, "no response within 10 s"))
+    message = with_advice(ConnectError("b:9093", step, "no response within 10 s", FailureKind.TIMEOUT))
     assert "network" in message
     assert "truststore" not in message
     assert "password" not in message

@@ -10,7 +10,7 @@ from typing import Any
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.link import Link, VersionRange
 from ktui.adapters.common.addresses import Address
-from ktui.adapters.common.errors import ConnectError, ConnectStep
+from ktui.adapters.common.errors import ConnectError, ConnectStep, FailureKind
 from tests.adapters.client.connections.scripted_link import Sent, response
 
 FETCH, FETCH_SNAPSHOT = 1, 59
@@ -101,7 +101,9 @@ class _Link:
 
     async def versions(self) -> Mapping[int, VersionRange]:
         if self._node in self._quorum.down:
-            raise ConnectError(f"quorum:{self._node - 100}", ConnectStep.CONNECT, "connection refused")
+            raise ConnectError(
+                f"quorum:{self._node - 100}", ConnectStep.CONNECT, "connection refused", FailureKind.REFUSED
+            )
         return {FETCH: VersionRange(4, self._quorum.fetch_version), FETCH_SNAPSHOT: VersionRange(0, 1)}
 
     async def request(self, api_key: int, version: int, body: bytes, *, is_flexible: bool) -> bytes:

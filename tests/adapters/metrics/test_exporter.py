@@ -31,7 +31,6 @@ def test_metrics_page_is_rendered_again_only_after_a_change_or_when_it_expires(
     publisher = SimpleNamespace(picture=state, snapshot=ClusterSnapshot)
     cluster: Any = SimpleNamespace(
         pool=None,
-        poll=SimpleNamespace(state=SimpleNamespace(must_wait_s=lambda: 0.0)),
         pictures=publisher,
         groups=SimpleNamespace(view=state.groups, set_interest=lambda _: None, is_mid_cycle=False),
     )

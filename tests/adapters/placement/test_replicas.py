@@ -42,7 +42,6 @@ def test_broker_drain_leaves_other_topics_and_unselected_partitions_alone() -> N
     other_topic = with_partition(with_partition(OFF_3, 3, partition=("u", 0)), 4, partition=("u", 1))
     assert {move.partition[0] for move in plan_drain(other_topic, 3).moves} == {"t"}
     assert plan_drain(OFF_3, 3, {("t", index) for index in range(3)}).moved_bytes == 18
-    assert plan_drain(OFF_3, 3, moves_others=False).moved_bytes == 18
     assert [move.partition for move in plan_drain(OFF_3, 3, {("t", 1)}).moves] == [("t", 1)]
 
 

@@ -11,7 +11,13 @@ from ktui.adapters.client.requests.describe_cluster import ClusterDescription, D
 from ktui.adapters.cluster.events import BrokersChanged, SourceState
 from ktui.adapters.cluster.model import MIN_ISR, NO_BROKER, Mode
 from ktui.adapters.common.addresses import Address
-from ktui.adapters.common.errors import ConnectError, ConnectStep, NoResponseError, WrongClusterError
+from ktui.adapters.common.errors import (
+    ConnectError,
+    ConnectStep,
+    FailureKind,
+    NoResponseError,
+    WrongClusterError,
+)
 from ktui.adapters.polling import brokers as module
 from ktui.adapters.polling.brokers import BrokersPoller
 from tests.adapters.polling.poll_states import UnconnectedLink, state
@@ -106,7 +112,9 @@ async def test_broker_that_refuses_connections_is_marked_missing_while_the_quoru
 
     async def versions(link: UnconnectedLink) -> None:
         if link.node in refusing and not is_restarted:
-            raise ConnectError(f"host{link.node}:9092", ConnectStep.CONNECT, "connection refused")
+            raise ConnectError(
+                f"host{link.node}:9092", ConnectStep.CONNECT, "connection refused", FailureKind.REFUSED
+            )
 
     monkeypatch.setattr(module, "describe_cluster", describe)
     monkeypatch.setattr(module, "api_versions", versions)
@@ -131,7 +139,7 @@ async def test_unfenced_broker_that_refuses_connections_counts_as_up_only_while_
 
     async def versions(link: UnconnectedLink) -> None:
         if link.node == 2:
-            raise ConnectError("host2:9092", ConnectStep.CONNECT, "connection refused")
+            raise ConnectError("host2:9092", ConnectStep.CONNECT, "connection refused", FailureKind.REFUSED)
 
     monkeypatch.setattr(module, "describe_cluster", describe)
     monkeypatch.setattr(module, "api_versions", versions)
@@ -160,7 +168,7 @@ async def test_dead_broker_stays_missing_even_if_stale_metadata_lists_it_again(
     monkeypatch.setattr(module, "api_versions", versions)
     shared, _ = state()
     poller = BrokersPoller(shared, lambda were_known: None)
-    refused = ConnectError("host3:9092", ConnectStep.CONNECT, "connection refused")
+    refused = ConnectError("host3:9092", ConnectStep.CONNECT, "connection refused", FailureKind.REFUSED)
     shared.has_no_quorum = True
     for step in ((THREE, refused), (THREE, NoResponseError("late")), (THREE[:2], refused), (THREE, refused)):
         listed, error = step
@@ -216,7 +224,7 @@ async def test_broker_poller_notifies_other_pollers_once_when_it_recovers_from_a
     poller = BrokersPoller(state()[0], changes.append)
     await poller.poll()
     changes.clear()
-    poller.on_failure(ConnectError("host1:9092", ConnectStep.CONNECT, "refused"))
+    poller.on_failure(ConnectError("host1:9092", ConnectStep.CONNECT, "refused", FailureKind.REFUSED))
     await poller.poll()
     await poller.poll()
     assert changes == [True]
@@ -239,7 +247,7 @@ async def test_broker_that_refuses_connections_is_missing_during_a_suspected_zoo
 
     async def versions(link: UnconnectedLink) -> None:
         if link.node == 2:
-            raise ConnectError("host2:9092", ConnectStep.CONNECT, "connection refused")
+            raise ConnectError("host2:9092", ConnectStep.CONNECT, "connection refused", FailureKind.REFUSED)
 
     monkeypatch.setattr(module, "describe_cluster", describe)
     monkeypatch.setattr(module, "api_versions", versions)
@@ -263,7 +271,7 @@ async def test_refusing_broker_is_left_for_the_next_controller_to_fence_during_a
 
     async def versions(link: UnconnectedLink) -> None:
         if link.node == 2:
-            raise ConnectError("host2:9092", ConnectStep.CONNECT, "connection refused")
+            raise ConnectError("host2:9092", ConnectStep.CONNECT, "connection refused", FailureKind.REFUSED)
 
     monkeypatch.setattr(module, "describe_cluster", describe)
     monkeypatch.setattr(module, "api_versions", versions)

@@ -153,7 +153,9 @@ async def test_quorum_leader_with_a_lower_epoch_is_accepted_after_a_total_outage
     poller = ControllerPoller(shared)
     quorum_nodes.responses = {1: quorum_response(102, 57, has_listeners=False)}
     await poller.poll()
-    quorum_nodes.responses = dict.fromkeys((1, 2, 3), ConnectError("h:1", ConnectStep.CONNECT, "refused"))
+    quorum_nodes.responses = dict.fromkeys(
+        (1, 2, 3), ConnectError("h:1", ConnectStep.CONNECT, "refused", FailureKind.REFUSED)
+    )
     for _ in range(3):
         await poller.poll()
     quorum_nodes.responses = dict.fromkeys((1, 2, 3), quorum_response(101, 1, has_listeners=False))
@@ -184,7 +186,10 @@ async def test_quorum_leader_with_a_lower_epoch_is_accepted_once_the_cluster_id_
         (RequestError(6, "NOT_LEADER_OR_FOLLOWER"), "no quorum leader"),
         (NoResponseError("time is up"), "no quorum leader"),
         (AuthorizationError(31, "CLUSTER_AUTHORIZATION_FAILED"), "needs Describe on Cluster"),
-        (ConnectError("h:1", ConnectStep.CONNECT, "refused"), "no broker or controller is responding"),
+        (
+            ConnectError("h:1", ConnectStep.CONNECT, "refused", FailureKind.REFUSED),
+            "no broker or controller is responding",
+        ),
         (ConnectError("h:1", ConnectStep.SASL, "expired", FailureKind.TICKET), "ktui cannot authenticate"),
     ],
 )
@@ -206,7 +211,9 @@ async def test_failed_quorum_poll_does_not_update_the_time_of_the_last_broker_re
     quorum_nodes: QuorumNodes,
 ) -> None:
     shared, _ = state()
-    quorum_nodes.responses = dict.fromkeys((1, 2, 3), ConnectError("h:1", ConnectStep.CONNECT, "refused"))
+    quorum_nodes.responses = dict.fromkeys(
+        (1, 2, 3), ConnectError("h:1", ConnectStep.CONNECT, "refused", FailureKind.REFUSED)
+    )
     poller = ControllerPoller(shared)
     for _ in range(3):
         await poller.poll()

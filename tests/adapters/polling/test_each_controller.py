@@ -33,9 +33,9 @@ from tests.support.broker_faults import OLD_DISK, replaced_voter
 
 NOW = 1_000.0
 ADDRESSES = {node: Address("c", node) for node in (101, 102, 103)}
-REFUSED = ConnectError("c:1", ConnectStep.CONNECT, "connection refused")
+REFUSED = ConnectError("c:1", ConnectStep.CONNECT, "connection refused", FailureKind.REFUSED)
 CLOSED = ConnectError("c:1", ConnectStep.PROTOCOL, "the connection was closed", FailureKind.CLOSED)
-NAMELESS = ConnectError("c:1", ConnectStep.NAME, "does not resolve")
+NAMELESS = ConnectError("c:1", ConnectStep.NAME, "does not resolve", FailureKind.OTHER)
 TIMEOUT = NoResponseError("no response within 1 s")
 CANDIDATE = Leader(None, 9, {})
 
@@ -226,11 +226,11 @@ async def test_controllers_with_unknown_ids_each_get_their_own_probe_result(cont
     [
         (REFUSED, False),
         (CLOSED, False),
-        (ConnectError("c:1", ConnectStep.PROTOCOL, "no response within 1 s"), False),
+        (ConnectError("c:1", ConnectStep.PROTOCOL, "no response within 1 s", FailureKind.TIMEOUT), False),
         (NoResponseError("timed out"), False),
-        (AuthenticationError("c:1", ConnectStep.SASL, "authentication failed"), True),
+        (AuthenticationError("c:1", ConnectStep.SASL, "authentication failed", FailureKind.SASL), True),
         (AuthorizationError(31, "CLUSTER_AUTHORIZATION_FAILED"), True),
-        (ConnectError("c:1", ConnectStep.NAME, "does not resolve"), None),
+        (ConnectError("c:1", ConnectStep.NAME, "does not resolve", FailureKind.OTHER), None),
         (TunnelConnectError("c:1", "the proxy does not answer"), None),
     ],
     ids=str,
@@ -288,7 +288,9 @@ async def test_closed_connection_suggests_tls_only_if_no_controller_responds(
 @pytest.mark.parametrize("seconds", ["1", "0.618"])
 def test_controller_probe_timeout_is_summarized_as_no_response(seconds: str) -> None:
     assert (
-        short_failure_reason(ConnectError("c:1", ConnectStep.PROTOCOL, f"no response within {seconds} s"))
+        short_failure_reason(
+            ConnectError("c:1", ConnectStep.PROTOCOL, f"no response within {seconds} s", FailureKind.TIMEOUT)
+        )
         == "no response"
     )
 

@@ -10,7 +10,7 @@ from ktui.adapters.polling.liveness import ROUTINE_EVERY, LivenessPoller
 from tests.adapters.polling.poll_states import UnconnectedLink, state
 
 TIMEOUT = NoResponseError("no response")
-REFUSED = ConnectError("host2:9092", ConnectStep.CONNECT, "connection refused")
+REFUSED = ConnectError("host2:9092", ConnectStep.CONNECT, "connection refused", FailureKind.REFUSED)
 REJECTED = ConnectError("host2:9092", ConnectStep.SASL, "wrong password", FailureKind.SASL)
 
 

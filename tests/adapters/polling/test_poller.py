@@ -6,7 +6,7 @@ from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.connections.gate.gate import gate_of
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.pool import BrokerPool
-from ktui.adapters.common.errors import ConnectError, ConnectStep, NoResponseError
+from ktui.adapters.common.errors import ConnectError, ConnectStep, FailureKind, NoResponseError
 from ktui.adapters.polling.poller import Poller, PollState, next_poll_time
 from tests.adapters.polling.poll_states import state
 from tests.support.patience import PATIENCE_S
@@ -43,7 +43,7 @@ async def run(poller: ScriptedPoller) -> None:
 
 async def test_poller_failure_is_reported_once_and_cleared_by_the_first_success() -> None:
     shared, events = state()
-    refused = ConnectError("h:1", ConnectStep.CONNECT, "refused")
+    refused = ConnectError("h:1", ConnectStep.CONNECT, "refused", FailureKind.REFUSED)
     await run(ScriptedPoller(shared, refused, refused, None, None))
     assert events.reasons("the weather") == ["h:1: connect: refused", None]
 
@@ -119,7 +119,7 @@ async def test_only_essential_polls_continue_while_the_traffic_limit_is_exceeded
         await patient.first_round.wait()
         await vital.polled_again.wait()
     assert patient.rounds == 1
-    assert shared.must_wait_s() > 100
+    assert gate_of(shared.pool).wait_s() > 100
     for task in tasks:
         task.cancel()
 

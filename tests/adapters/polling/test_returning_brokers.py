@@ -11,7 +11,7 @@ from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.requests.describe_cluster import ClusterDescription, DescribedBroker
 from ktui.adapters.client.requests.log_dirs import LogDirs
 from ktui.adapters.cluster.model import Mode
-from ktui.adapters.common.errors import ConnectError, ConnectStep
+from ktui.adapters.common.errors import ConnectError, ConnectStep, FailureKind
 from ktui.adapters.live import poll_source as module
 from ktui.adapters.live.poll_source import PollSource
 from ktui.adapters.polling import brokers, mode_and_log_dirs
@@ -22,7 +22,7 @@ async def test_log_dirs_are_requested_again_soon_if_a_starting_broker_refuses_th
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     responses: list[LogDirs | ConnectError] = [
-        ConnectError("h:1", ConnectStep.CONNECT, "connection refused"),
+        ConnectError("h:1", ConnectStep.CONNECT, "connection refused", FailureKind.REFUSED),
         LogDirs((), {}, 0),
     ]
     reported = asyncio.Event()

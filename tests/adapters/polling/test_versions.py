@@ -8,7 +8,7 @@ import pytest
 from ktui.adapters.client.requests.api_versions import ApiVersions
 from ktui.adapters.cluster.events import ClusterIdentified
 from ktui.adapters.cluster.model import Mode
-from ktui.adapters.common.errors import ConnectError, ConnectStep
+from ktui.adapters.common.errors import ConnectError, ConnectStep, FailureKind
 from ktui.adapters.polling import mode_and_log_dirs
 from ktui.adapters.polling.mode_and_log_dirs import ModePoller
 from tests.adapters.polling.poll_states import UnconnectedLink, state
@@ -22,7 +22,7 @@ async def test_using_cached_api_versions_does_not_count_as_a_broker_response(
 
     async def respond(_: object) -> ApiVersions:
         if not is_up:
-            raise ConnectError("h:1", ConnectStep.CONNECT, "refused")
+            raise ConnectError("h:1", ConnectStep.CONNECT, "refused", FailureKind.REFUSED)
         return ApiVersions({})
 
     monkeypatch.setattr(mode_and_log_dirs, "api_versions", respond)
@@ -45,7 +45,7 @@ async def test_api_versions_are_requested_again_only_from_brokers_that_did_not_r
     async def respond(link: UnconnectedLink) -> ApiVersions:
         queried.append(link.node)
         if link.node in silent:
-            raise ConnectError("h:1", ConnectStep.CONNECT, "refused")
+            raise ConnectError("h:1", ConnectStep.CONNECT, "refused", FailureKind.REFUSED)
         return ApiVersions({})
 
     monkeypatch.setattr(mode_and_log_dirs, "api_versions", respond)

@@ -51,7 +51,9 @@ def connect_change(server):
 
 
 def token_request(server):
-    token, _ = fetch_oauth_token(OAuthLogin(f"{server.address.url}/a", "me", Secret("s")))
+    token, _ = fetch_oauth_token(
+        OAuthLogin(f"{server.address.url}/a", "me", Secret("s")), via=None, trust=None
+    )
     return {"access_token": token.reveal()}
 
 

@@ -2,8 +2,12 @@
 
 from __future__ import annotations
 
+import asyncio
+import time
 from dataclasses import replace
 from pathlib import Path
+from types import SimpleNamespace
+from unittest.mock import Mock, patch
 
 import pytest
 
@@ -14,9 +18,22 @@ from ktui.adapters.groups.model import GroupDescription
 from ktui.adapters.groups.reading import GroupReport
 from ktui.adapters.groups.snapshot import GroupsSnapshot
 from ktui.adapters.groups.store import GroupStore
+from ktui.adapters.live.state_publisher import ClusterState
+from ktui.adapters.watch import active_groups
 from ktui.adapters.watch.active_groups import ActiveGroups
 from ktui.adapters.watch.state_store import WatchStateStore
 from tests.adapters.groups.problem_builders import NOW, detail, view
+
+
+def run_once(active: ActiveGroups, groups: GroupsSnapshot, now: float) -> None:
+    """Run one round of `ActiveGroups.run` at this time."""
+    states = Mock(side_effect=[ClusterState(ClusterSnapshot(), groups=groups), EOFError])
+    with (
+        patch.object(active_groups, "time", SimpleNamespace(time=lambda: now, monotonic=time.monotonic)),
+        patch.object(active_groups, "UPDATE_INTERVAL_S", 0),
+        pytest.raises(EOFError),
+    ):
+        asyncio.run(active.run(states))
 
 
 @pytest.fixture
@@ -25,13 +42,13 @@ def memory(tmp_path: Path) -> WatchStateStore:
     memory = WatchStateStore("prod", tmp_path)
     memory.directory.mkdir(parents=True)
     live = replace(detail("live"), assigned_topics=("orders",))
-    ActiveGroups(memory).update(view(live, detail("abandoned", members=())), ClusterSnapshot(), NOW)
+    run_once(ActiveGroups(memory), view(live, detail("abandoned", members=())), NOW)
     return memory
 
 
 def test_a_restarted_watcher_knows_when_an_empty_group_last_had_members(memory: WatchStateStore) -> None:
     store = GroupStore()
-    store.last_active = dict(ActiveGroups(memory).groups)
+    store.last_active = dict(ActiveGroups(memory).ledger.last_active())
     for at in (NOW + 900, NOW + 905):
         empty = {
             name: GroupReport(GroupDescription(name, "Empty", (), ""), {}) for name in ("live", "abandoned")
@@ -60,5 +77,5 @@ def test_watcher_remembers_an_active_group_until_the_group_is_deleted_or_abandon
 ) -> None:
     active = ActiveGroups(memory)
     for now in (NOW, NOW + later_s):
-        active.update(groups, ClusterSnapshot(), now)
-    assert ("live" in ActiveGroups(memory).groups) is is_kept
+        run_once(active, groups, now)
+    assert ("live" in ActiveGroups(memory).ledger.last_active()) is is_kept

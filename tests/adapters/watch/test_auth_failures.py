@@ -15,7 +15,7 @@ import pytest
 
 from ktui.adapters.alerts.model import Alert
 from ktui.adapters.client.connections.config import ConnectionConfig
-from ktui.adapters.common.errors import AllAddressesFailedError, ConnectError, ConnectStep
+from ktui.adapters.common.errors import AllAddressesFailedError, ConnectError, ConnectStep, FailureKind
 from ktui.adapters.common.secret import Secret
 from ktui.adapters.common.web_address import parse_web_address
 from ktui.adapters.tunnels import login_gate
@@ -86,7 +86,10 @@ def test_login_does_not_count_toward_the_retry_limit_if_no_broker_was_reached(
 def test_login_counts_toward_the_retry_limit_if_any_broker_may_have_received_the_credentials(
     step: ConnectStep,
 ) -> None:
-    failures = [ConnectError("a:1", ConnectStep.CONNECT, "refused"), ConnectError("b:1", step, "no answer")]
+    failures = [
+        ConnectError("a:1", ConnectStep.CONNECT, "refused", FailureKind.REFUSED),
+        ConnectError("b:1", step, "no answer", FailureKind.OTHER),
+    ]
     assert failed_before_authentication(AllAddressesFailedError(failures)) is (step is ConnectStep.TLS)
 
 

@@ -19,7 +19,7 @@ from ktui.adapters.cluster.events import (
 )
 from ktui.adapters.cluster.model import Broker, BrokerState, Controller, Migration, Mode
 from ktui.adapters.cluster.partitions import NO_LEADER, NOT_LOADED, Partition
-from ktui.adapters.common.errors import ConnectError, ConnectStep
+from ktui.adapters.common.errors import ConnectError, ConnectStep, FailureKind
 from ktui.adapters.zookeeper.connection.protocol import SessionState
 from ktui.adapters.zookeeper.topics.topic_records import NODES_PER_REQUEST
 from tests.adapters.zookeeper.tree import Tree
@@ -339,7 +339,7 @@ async def test_zookeeper_connection_errors_at_startup_are_reported_until_the_ses
     tree.is_up = False
     watched = start()
     await watched.until(lambda: watched.faults == {"connection": "zk:2181: connect: no answer"})
-    refused = ConnectError("zk:2181", ConnectStep.CONNECT, "connection refused")
+    refused = ConnectError("zk:2181", ConnectStep.CONNECT, "connection refused", FailureKind.REFUSED)
     watched.session.become(SessionState.CONNECTING, refused)
     await watched.until(lambda: watched.faults == {"connection": str(refused)})
     watched.session.become(SessionState.CONNECTED)
@@ -349,7 +349,7 @@ async def test_zookeeper_connection_errors_at_startup_are_reported_until_the_ses
 async def test_new_zookeeper_session_is_opened_after_a_sasl_failure_ends_the_previous_session(
     watched: Watched,
 ) -> None:
-    refused = ConnectError("zk:2181", ConnectStep.SASL, "refused")
+    refused = ConnectError("zk:2181", ConnectStep.SASL, "refused", FailureKind.OTHER)
     watched.session.become(SessionState.ENDED, refused)
     await watched.until(lambda: "connection" in watched.faults)
     await watched.until(lambda: len(watched.tree.sessions) == 2 and not watched.faults)

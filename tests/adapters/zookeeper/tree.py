@@ -8,7 +8,13 @@ import time
 from collections import Counter
 from collections.abc import Callable, Sequence
 
-from ktui.adapters.common.errors import AuthorizationError, ConnectError, ConnectStep, NoResponseError
+from ktui.adapters.common.errors import (
+    AuthorizationError,
+    ConnectError,
+    ConnectStep,
+    FailureKind,
+    NoResponseError,
+)
 from ktui.adapters.zookeeper.connection.ensemble import Ensemble
 from ktui.adapters.zookeeper.connection.protocol import SessionState
 from ktui.adapters.zookeeper.connection.wire import NO_AUTH, NO_NODE, ZNode, build_multi_read_response
@@ -190,7 +196,7 @@ class FakeSession:
         return min(self._open.values(), default=None)
 
     def timeout_error(self) -> ConnectError:
-        return ConnectError(str(self._ensemble), ConnectStep.CONNECT, "no answer")
+        return ConnectError(str(self._ensemble), ConnectStep.CONNECT, "no answer", FailureKind.OTHER)
 
     async def get(self, path: str, *, watch: bool = False) -> ZNode | None:
         await self._respond(path)

@@ -22,7 +22,6 @@ from ktui.adapters.live.diagnostics import ConnectionCheck, diagnose_cluster
 from ktui.adapters.live.oneshot import open_cluster
 from ktui.adapters.polling.hidden_topics import HiddenTopics
 from ktui.adapters.polling.mode_and_log_dirs import LogDirsPoller
-from ktui.tui.cli.cluster.status_check import health_exit_code
 from ktui.tui.cli.cluster.status_json import status_document
 from ktui.tui.cli.cluster.status_text import status_lines
 from ktui.tui.cli.exits import ExitCode, exit_code_for
@@ -30,6 +29,7 @@ from tests.support.clusters.foreign import BROKERS, CLUSTER_ID, MISSING, OPTIONA
 from tests.support.patience import PROCESS_PATIENCE_S
 from tests.support.programs.commands import run_command
 from tests.support.programs.terminal import Terminal, ktui
+from tests.tui.cli.cluster.exit_codes import status_exit_code
 
 UNSUPPORTED_VERSION: Final = 35
 CLUSTER_AUTHORIZATION_FAILED: Final = 31
@@ -84,7 +84,7 @@ async def test_status_gives_a_reason_for_each_unavailable_api(how: int | None) -
     assert document["controller"] is None
     assert any("Controller  unknown: " + controller in line for line in status_lines(snapshot, limit=None))
     assert not snapshot.has_no_controller
-    assert health_exit_code(snapshot) is ExitCode.DONE
+    assert status_exit_code(snapshot) is ExitCode.DONE
 
 
 @each_way

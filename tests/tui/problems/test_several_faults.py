@@ -34,7 +34,6 @@ from ktui.adapters.problems.model import ProblemKind, SuggestedAction
 from ktui.adapters.problems.tracker import ProblemsSnapshot
 from ktui.tui.cells.partition_cells import BrokerStates, describe_cause, replicas_cell
 from ktui.tui.cli.cluster.status_all import _broker_counts
-from ktui.tui.cli.cluster.status_check import health_exit_code
 from ktui.tui.cli.cluster.status_text import status_lines
 from ktui.tui.problems.descriptions import shell_step
 from ktui.tui.problems.lines import next_step_line
@@ -50,6 +49,7 @@ from ktui.widgets.text.cells import Cell, as_line
 from tests.adapters.timeline.scripted_cluster import START, ScriptedCluster, topic, up
 from tests.tui import builders
 from tests.tui.builders import partition
+from tests.tui.cli.cluster.exit_codes import status_exit_code
 
 TIMES = TimeFormatter()
 TOPICS = (
@@ -227,7 +227,7 @@ def test_hung_broker_is_shown_as_not_responding_but_status_still_exits_0() -> No
     assert problems(snapshot).worst.key == "broker-not-responding:3"
     assert problems(snapshot).worst.is_at_least
     assert not problems(snapshot).has_red
-    assert health_exit_code(snapshot) == 0
+    assert status_exit_code(snapshot) == 0
 
 
 def test_down_voter_is_shown_as_down_on_the_brokers_and_quorum_screens() -> None:

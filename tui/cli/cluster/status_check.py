@@ -154,16 +154,13 @@ def worst_code(codes: Collection[ExitCode]) -> ExitCode:
     return ExitCode.UNHEALTHY if ExitCode.UNHEALTHY in codes else max(codes)
 
 
-def health_exit_code(snapshot: ClusterSnapshot, problems: ProblemsSnapshot | None = None) -> ExitCode:
+def health_exit_code(snapshot: ClusterSnapshot, problems: ProblemsSnapshot) -> ExitCode:
     """Return the exit code without `--strict`. An incomplete snapshot can only prove that the cluster is unhealthy.
 
     `problems` is the list of problems that is printed, so problems that the profile ignores do not count.
     """
-    from ktui.adapters.live.problem_detector import ProblemDetector
     from ktui.adapters.problems.model import ProblemKind
 
-    if problems is None:
-        problems = ProblemDetector().check(snapshot, now=snapshot.taken_at)
     if unreachable_listeners(problems) is not None or problems.of(ProblemKind.CLUSTER_MISMATCH):
         return ExitCode.NO_CONNECTION
     if snapshot.authentication_fault is not None:

@@ -83,10 +83,6 @@ class MetadataDecoder:
         """Make the next full response report these topics as changed, because another source updated them meanwhile."""
         self._invalidated.update(name.encode() for name in names)
 
-    def clear_cache(self) -> None:
-        """Make the next full response report every topic. Topics deleted by then are not reported as removed."""
-        self._cache = _TopicCache(None, [], {})
-
     def decode_all(self, raw: RawMetadata, on_part: OnPart | None = None) -> Steps[WholeMetadata]:
         """Incrementally decode a response for all topics, and return the changes since the previous one.
 

@@ -20,6 +20,7 @@ from ktui.adapters.common.errors import (
     ConnectError,
     ConnectionLostError,
     ConnectStep,
+    FailureKind,
     NoResponseError,
     UnknownOutcomeError,
 )
@@ -41,7 +42,10 @@ async def run(operator_of: Make, change: Change) -> ChangeOutcome:
 @pytest.mark.parametrize(
     ("error", "note"),
     [
-        (ConnectError("one:9092", ConnectStep.CONNECT, "connection refused"), "connection refused"),
+        (
+            ConnectError("one:9092", ConnectStep.CONNECT, "connection refused", FailureKind.REFUSED),
+            "connection refused",
+        ),
         (None, "the policy says no"),
     ],
 )

@@ -17,6 +17,7 @@ from ktui.adapters.common.errors import (
     ConnectError,
     ConnectionLostError,
     ConnectStep,
+    FailureKind,
     NoResponseError,
     UnknownOutcomeError,
 )
@@ -167,7 +168,9 @@ class Faults:
                 case Fault.REFUSED:
                     raise AuthorizationError(29, "TOPIC_AUTHORIZATION_FAILED", "needs a right")
                 case Fault.DEAD:
-                    raise ConnectError("one:9092", ConnectStep.CONNECT, "connection refused")
+                    raise ConnectError(
+                        "one:9092", ConnectStep.CONNECT, "connection refused", FailureKind.REFUSED
+                    )
             raise lost("one:9092 closed the connection")
 
         return step

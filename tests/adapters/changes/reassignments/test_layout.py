@@ -16,6 +16,7 @@ from ktui.adapters.client.requests.log_dirs import LogDirs
 from ktui.adapters.client.requests.reassignments import Reassignment
 from ktui.adapters.common.errors import NoResponseError, RequestError
 from ktui.adapters.placement.model import Move, PartitionState, PlacementPlan
+from ktui.adapters.placement.replicas import plan_drain
 from tests.adapters.changes.audit_lines import Make
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.in_memory_cluster import InMemoryCluster, with_orders
@@ -55,8 +56,9 @@ def test_planner_treats_a_partition_being_reassigned_as_already_on_its_target_br
         (0, 50),
         (30, 0),
     ]
-    assert ReassignmentRequest(from_broker=3).plan_moves(snapshot, running) == {}
-    assert ReassignmentRequest(from_broker=1).plan_moves(snapshot, running) == {("t", 0): (2, 4)}
+    assert not plan_drain(layout, 3).moves
+    (move,) = plan_drain(build_layout(snapshot, {}, running), 1).moves
+    assert (move.partition, move.after) == (("t", 0), (2, 4))
 
 
 async def test_broker_disk_usage_counts_both_copies_of_a_replica_moving_between_log_directories(

@@ -5,10 +5,10 @@ from __future__ import annotations
 import pytest
 
 from ktui.adapters.client.connections.backoff import Backoff
-from ktui.adapters.common.errors import ConnectError, ConnectStep
+from ktui.adapters.common.errors import ConnectError, ConnectStep, FailureKind
 
-SILENT = ConnectError("h:1", ConnectStep.CONNECT, "no response within 3 s")
-REFUSED = ConnectError("h:1", ConnectStep.CONNECT, "connection refused")
+SILENT = ConnectError("h:1", ConnectStep.CONNECT, "no response within 3 s", FailureKind.TIMEOUT)
+REFUSED = ConnectError("h:1", ConnectStep.CONNECT, "connection refused", FailureKind.REFUSED)
 
 
 class Clock:

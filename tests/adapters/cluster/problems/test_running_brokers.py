@@ -21,7 +21,6 @@ from ktui.adapters.cluster.problems.node_states import count_brokers_up, without
 from ktui.adapters.live.problem_detector import ProblemDetector
 from ktui.adapters.problems.model import Problem, ProblemKind, ProblemSubject, Severity, SuggestedAction
 from ktui.adapters.problems.recovery import recovery_steps
-from ktui.tui.cli.cluster.status_check import health_exit_code
 from ktui.tui.cli.cluster.status_json import status_document
 from ktui.tui.cli.cluster.status_text import status_lines
 from ktui.tui.problems.descriptions import shell_step
@@ -30,6 +29,7 @@ from ktui.tui.text.header import HeaderContext, header_segments
 from ktui.tui.views.brokers.rows import title
 from tests.support.broker_faults import cluster, counted, network, replica, with_isr
 from tests.tui.builders import NOW, broker, partition, topic
+from tests.tui.cli.cluster.exit_codes import status_exit_code
 
 CUT_OFF = (ReadFailure(CUT_OFF_FAULT, "broker 3", "stale", NOW - 5),)
 
@@ -78,7 +78,7 @@ def test_broker_cut_off_from_the_quorum_is_critical_and_is_not_counted_as_up() -
     snapshot = cluster(with_isr("orders"), faults=CUT_OFF)
 
     assert counted(ProblemDetector().check(snapshot, now=NOW)) == ["red broker-cut-off:3"]
-    assert (count_brokers_up(snapshot), health_exit_code(snapshot)) == (2, 1)
+    assert (count_brokers_up(snapshot), status_exit_code(snapshot)) == (2, 1)
 
 
 def test_advice_is_to_check_quorum_access_if_a_fenced_broker_cannot_reach_the_quorum() -> None:

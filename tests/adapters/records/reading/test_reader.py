@@ -11,7 +11,7 @@ from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.fetch_wire import FetchedPartition, FetchResponse
 from ktui.adapters.common.addresses import Address
-from ktui.adapters.common.errors import AuthorizationError, ConnectError, ConnectStep
+from ktui.adapters.common.errors import AuthorizationError, ConnectError, ConnectStep, FailureKind
 from ktui.adapters.parsing import safe_regex
 from ktui.adapters.parsing.json_fields import EvaluationPendingError
 from ktui.adapters.parsing.safe_regex import RegexTimeoutError
@@ -34,7 +34,7 @@ from tests.support.patience import PATIENCE_S
 
 class DeadLink:
     async def versions(self) -> dict[int, VersionRange]:
-        raise ConnectError("h:1", ConnectStep.CONNECT, "connection refused")
+        raise ConnectError("h:1", ConnectStep.CONNECT, "connection refused", FailureKind.REFUSED)
 
     async def request(self, *arguments: Any, is_flexible: bool) -> bytes:
         raise AssertionError("nothing can be sent")

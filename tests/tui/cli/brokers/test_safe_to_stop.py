@@ -27,6 +27,7 @@ from ktui.adapters.common.errors import (
     ConfigError,
     ConnectError,
     ConnectStep,
+    FailureKind,
     NoResponseError,
 )
 from ktui.adapters.safe_to_stop import stop_check
@@ -294,7 +295,7 @@ async def test_safe_to_stop_answers_unknown_if_acls_may_hide_topics(
 async def test_safe_to_stop_with_wait_retries_if_the_bootstrap_broker_refuses_connections(
     cluster: Cluster, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    refused = ConnectError("k:9092", ConnectStep.CONNECT, "connection refused")
+    refused = ConnectError("k:9092", ConnectStep.CONNECT, "connection refused", FailureKind.REFUSED)
     cluster.failures = [refused, refused]
     assert await may_stop(1, wait_s=60) == 0
     assert capsys.readouterr().err == f"ktui: note: waiting: {refused}\n"
@@ -304,9 +305,9 @@ async def test_safe_to_stop_with_wait_retries_if_the_bootstrap_broker_refuses_co
 
 
 async def test_safe_to_stop_with_wait_retries_if_any_address_may_return(cluster: Cluster) -> None:
-    refused = ConnectError("a:9092", ConnectStep.CONNECT, "connection refused")
-    nameless = ConnectError("b:9092", ConnectStep.NAME, "does not resolve")
-    rejected = AuthenticationError("c:9092", ConnectStep.SASL, "the login was refused")
+    refused = ConnectError("a:9092", ConnectStep.CONNECT, "connection refused", FailureKind.REFUSED)
+    nameless = ConnectError("b:9092", ConnectStep.NAME, "does not resolve", FailureKind.OTHER)
+    rejected = AuthenticationError("c:9092", ConnectStep.SASL, "the login was refused", FailureKind.SASL)
     cluster.failures = [AllAddressesFailedError([nameless, refused])]
     assert await may_stop(1, wait_s=60) == 0
     for failures in ([nameless, nameless], [refused, rejected]):
@@ -316,7 +317,9 @@ async def test_safe_to_stop_with_wait_retries_if_any_address_may_return(cluster:
 
 
 async def test_safe_to_stop_with_wait_does_not_retry_failed_authentication(cluster: Cluster) -> None:
-    cluster.failures = [AuthenticationError("k:9092", ConnectStep.SASL, "the login was refused")]
+    cluster.failures = [
+        AuthenticationError("k:9092", ConnectStep.SASL, "the login was refused", FailureKind.SASL)
+    ]
     with pytest.raises(AuthenticationError):
         await may_stop(1, wait_s=60)
 

@@ -13,9 +13,8 @@ import pytest
 
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.model import NO_BROKER, NO_TOPICS_RETURNED, ClusterSnapshot, ReadFailure
-from ktui.adapters.common.errors import AdapterError, ConnectError, ConnectStep
+from ktui.adapters.common.errors import AdapterError, ConnectError, ConnectStep, FailureKind
 from ktui.tui.cli.cluster import status
-from ktui.tui.cli.cluster.status_check import health_exit_code
 from ktui.tui.cli.cluster.status_json import (
     count_unhealthy_partitions,
     status_document,
@@ -24,8 +23,9 @@ from ktui.tui.cli.cluster.status_json import (
 from ktui.tui.cli.cluster.status_text import status_lines
 from tests.support.calls import calls_of
 from tests.tui.builders import NOW, kraft, large, partition, small, topic, without_broker_2
+from tests.tui.cli.cluster.exit_codes import status_exit_code
 
-REFUSED = ConnectError("one:9092", ConnectStep.CONNECT, "connection refused")
+REFUSED = ConnectError("one:9092", ConnectStep.CONNECT, "connection refused", FailureKind.REFUSED)
 
 
 def test_status_shows_all_totals_as_unknown_if_acls_hide_every_topic() -> None:
@@ -55,22 +55,22 @@ def test_status_shows_brokers_as_not_responding_and_exits_1_if_none_responds() -
     lines = status_lines(unanswered, limit=None)
     assert "Brokers     0 of 3 responding; the details below may be out of date" in lines
     assert sum("not responding" in line for line in lines) == 3
-    assert health_exit_code(small()) == 0
-    assert health_exit_code(unanswered) == 1
+    assert status_exit_code(small()) == 0
+    assert status_exit_code(unanswered) == 1
 
 
 def test_status_never_exits_0_if_metadata_is_incomplete() -> None:
     partial = replace(
         small(), is_partial=True, faults=(ReadFailure("reassignments", "cluster", "late", NOW),)
     )
-    assert health_exit_code(partial) == 2
-    assert health_exit_code(replace(partial, controller=None)) == 2
+    assert status_exit_code(partial) == 2
+    assert status_exit_code(replace(partial, controller=None)) == 2
     assert status_document(partial, limit=None)["complete"] is False
     assert status_document(small(), limit=None)["complete"] is True
     lines = status_lines(partial, limit=None)
     assert "INCOMPLETE: timed out before all data was read. Try a longer --timeout." in lines
     assert "  reassignments (cluster): late" in lines
-    assert health_exit_code(replace(without_broker_2(small()), is_partial=True)) == 1
+    assert status_exit_code(replace(without_broker_2(small()), is_partial=True)) == 1
 
 
 def test_status_watch_prints_an_error_instead_of_stale_data_if_the_cluster_is_unreachable(

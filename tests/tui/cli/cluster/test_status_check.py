@@ -16,9 +16,10 @@ from ktui.adapters.cluster.model import (
 from ktui.adapters.groups.snapshot import EMPTY_GROUPS
 from ktui.adapters.live.problem_detector import ProblemDetector
 from ktui.adapters.problems.limits import ProblemLimits
-from ktui.tui.cli.cluster.status_check import StatusReport, health_exit_code
+from ktui.tui.cli.cluster.status_check import StatusReport
 from ktui.tui.cli.cluster.status_problems import problem_list_lines
 from tests.tui.builders import NOW, broker, kraft, partition, small, topic
+from tests.tui.cli.cluster.exit_codes import status_exit_code
 
 UP = (broker(1), broker(2), broker(3))
 UNDER_MIN_ISR = kraft([topic("test-1", [partition(0, (1, 2, 3), (1,))])])
@@ -79,4 +80,4 @@ def test_status_says_that_health_could_not_be_confirmed_if_essential_data_is_mis
 
 def test_status_exits_2_on_a_cluster_id_mismatch() -> None:
     fault = ReadFailure(CLUSTER_MISMATCH, "host:9092", "belongs to cluster b, not a", NOW)
-    assert health_exit_code(replace(small(), faults=(fault,))) == 2
+    assert status_exit_code(replace(small(), faults=(fault,))) == 2

@@ -9,10 +9,10 @@ import pytest
 
 from ktui.adapters.cluster.model import CUT_OFF_FAULT, HUNG, BrokerState, Controller, Mode, ReadFailure
 from ktui.adapters.live.problem_detector import ProblemDetector
-from ktui.tui.cli.cluster.status_check import health_exit_code
 from ktui.tui.cli.cluster.status_text import status_lines
 from tests.support.broker_faults import cluster, network, with_isr
 from tests.tui.builders import NOW, partition, topic
+from tests.tui.cli.cluster.exit_codes import status_exit_code
 from tests.tui.harness import console
 
 
@@ -131,4 +131,4 @@ def test_status_fails_for_a_fenced_broker_only_if_it_serves_stale_metadata() -> 
     fenced = cluster(with_isr("orders", (1, 2)), states={3: BrokerState.FENCED})
     stale = replace(fenced, faults=(ReadFailure(CUT_OFF_FAULT, "broker 3", "stale", NOW),))
 
-    assert (health_exit_code(fenced), health_exit_code(stale)) == (0, 1)
+    assert (status_exit_code(fenced), status_exit_code(stale)) == (0, 1)

@@ -6,7 +6,7 @@ from dataclasses import replace
 
 import pytest
 
-from ktui.adapters.common.errors import ConnectError, ConnectStep
+from ktui.adapters.common.errors import ConnectError, ConnectStep, FailureKind
 from ktui.adapters.records.record import Record
 from ktui.adapters.records.tail_snapshot import PartitionPosition, StopReason, TailState
 from ktui.adapters.records.tail_start import StartOffsets
@@ -96,7 +96,7 @@ async def test_setting_a_start_position_restarts_a_stopped_tail(tails: Tails) ->
 
 
 async def test_filter_typed_while_disconnected_applies_after_reconnecting(tails: Tails) -> None:
-    tails.error = ConnectError("one:9092", ConnectStep.CONNECT, "connection refused")
+    tails.error = ConnectError("one:9092", ConnectStep.CONNECT, "connection refused", FailureKind.REFUSED)
     async with console(small(), cluster=object()) as ui:
         await ui.press("colon")
         await ui.type("tail orders")

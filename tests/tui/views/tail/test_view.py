@@ -5,7 +5,7 @@ from dataclasses import replace
 import pytest
 
 from ktui.adapters.cluster.model import NO_BROKER, ReadFailure
-from ktui.adapters.common.errors import ConnectError, ConnectStep
+from ktui.adapters.common.errors import ConnectError, ConnectStep, FailureKind
 from ktui.adapters.records.record import Record
 from ktui.adapters.records.tail_snapshot import (
     PartitionerEvidence,
@@ -268,7 +268,7 @@ async def test_records_screen_shows_the_status_of_a_tail_from_start_to_finish(ta
 
 
 async def test_tail_that_cannot_start_shows_the_error(tails: Tails) -> None:
-    tails.error = ConnectError("one:9092", ConnectStep.CONNECT, "connection refused")
+    tails.error = ConnectError("one:9092", ConnectStep.CONNECT, "connection refused", FailureKind.REFUSED)
     async with console(small(), cluster=object()) as ui:
         await ui.press("colon")
         await ui.type("tail orders")

@@ -23,7 +23,7 @@ from ktui.adapters.client.requests.config_values import ConfigResourceType
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.cluster.partitions import Partition
 from ktui.adapters.common.addresses import Address
-from ktui.adapters.common.errors import ConnectError, ConnectStep
+from ktui.adapters.common.errors import ConnectError, ConnectStep, FailureKind
 from ktui.adapters.placement.model import Move, Replicas
 from tests.adapters.changes.fake_admin import FakeAdmin, _FakeClient, _FakePool
 from tests.adapters.changes.responding_link import READ_APIS, RespondingLink
@@ -134,7 +134,9 @@ class ReassigningCluster(FakeAdmin):
 
     def link_to(self, broker: int) -> Link:
         if broker in self.dead:
-            raise ConnectError(f"broker {broker}", ConnectStep.CONNECT, "connection refused")
+            raise ConnectError(
+                f"broker {broker}", ConnectStep.CONNECT, "connection refused", FailureKind.REFUSED
+            )
         handlers: dict[ApiKey, Callable[[Any], Mapping[str, Any]]] = {
             ApiKey.METADATA: self._metadata,
             ApiKey.LIST_PARTITION_REASSIGNMENTS: self._list,

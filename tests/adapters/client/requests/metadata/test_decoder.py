@@ -195,13 +195,6 @@ def test_top_level_metadata_error_leaves_the_cache_unchanged() -> None:
     assert (result.changed, result.removed) == ([], [])
 
 
-def test_metadata_decoder_reports_all_topics_again_after_its_cache_is_cleared() -> None:
-    decoder, data = MetadataDecoder(), metadata_response(LATEST, [topic("a", 3)])
-    decode_all(decoder, data)
-    decoder.clear_cache()
-    assert len(decode_all(decoder, data).changed) == 1
-
-
 def test_decoding_metadata_for_specific_topics_leaves_the_cache_unchanged() -> None:
     decoder, data = MetadataDecoder(), metadata_response(LATEST, [topic("a", 3), topic("b", 3)])
     decode_all(decoder, data)
