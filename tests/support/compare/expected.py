@@ -26,14 +26,6 @@ def _same_but_numbers(old: object, new: object) -> bool:
     return re.sub(r"\d+", "", str(old)) == re.sub(r"\d+", "", str(new))
 
 
-def _extended(old: object, new: object) -> bool:
-    return str(new).startswith(str(old))
-
-
-def _min_isr_warning_removed(old: object, new: object) -> bool:
-    return new is ABSENT and str(old).startswith("min.insync.replicas")
-
-
 class Expected(NamedTuple):
     command: str
     """A regular expression for the start of the command."""
@@ -67,22 +59,6 @@ EXPECTED: Final = (
     Expected("broker why", "response_ms", "Each run measures it"),
     Expected(
         "topic keys", "keys.(key|key_base64|partitions?)", "Equally frequent keys appear as they were fetched"
-    ),
-    Expected("status", "displayed_state", "A new field", _added, until="0.4.0"),
-    Expected("status", "next_command", "A new field", _added, until="0.5.0"),
-    Expected("status", "effect.behind_s", "A recently stopped group has a time lag", _added, until="0.5.0"),
-    Expected("tail", "notes|gaps.message", "The advice on keys was reworded", until="0.5.0"),
-    Expected(
-        "tail", "notes", "A search shows the stored keys that explain its result", _added, until="0.5.0"
-    ),
-    Expected("tail", "notes", "The advice on hexadecimal keys was reworded", until="0.6.0"),
-    Expected("group why", "causes.evidence", "It says when the offset last moved", _extended, until="0.6.0"),
-    Expected(
-        "config delete",
-        "warnings",
-        "A value that stays the same has no risk",
-        _min_isr_warning_removed,
-        "0.6.0",
     ),
 )
 
