@@ -97,7 +97,7 @@ def test_console_can_elect_leaders_and_reset_a_config_and_cancel_a_reassignment(
 
         words = ("--move", "slow:0=1:3", "--throttle", "1000", "--execute", "--no-wait")
         real.done("partition", "reassign", *words)
-        go(terminal, "moves", has("slow", "Reassignments  1 partition"))
+        go(terminal, "reassignments", has("slow", "Reassignments  1 partition"))
         terminal.press("X")
         confirm_plan(terminal, "stops copying to 3", "yes", "Cancelled the reassignment of 1 partition")
         real.wait_for_replicas("slow", {0: {1, 2}})

@@ -410,7 +410,7 @@ SCREENS_WITHOUT: Final = {
     ":acls": ("ACLs could not be read: needs Describe on Cluster",),
     ":users": ("SCRAM users could not be read: needs Describe on Cluster",),
     ":quotas": ("Quotas could not be read: needs DescribeConfigs on Cluster",),
-    ":moves": ("Cannot list reassignments: needs Describe on Cluster",),
+    ":reassignments": ("Cannot list reassignments: needs Describe on Cluster",),
     f":topic {TOPIC}": ("or you are not authorized to describe it",),
     f":group {GROUP}": ("or you are not authorized to describe it",),
     f":tail {TOPIC}": ("needs Describe on topic orders",),

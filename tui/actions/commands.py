@@ -57,7 +57,7 @@ COMMANDS: Final = (
     Command("problems-only", "z", "problems only", "show only rows with problems, or all rows", HelpGroup.SHOWING,
             aliases=("only-problems",), is_local=True, where=_ANY_LIST, keywords="hide healthy"),
     Command("put-off", "x", "snooze", "snooze a problem until it resolves, or for a time such as 2h",
-            HelpGroup.SHOWING, aliases=("snooze", "not-now"), argument=Argument("[duration]"), is_local=True,
+            HelpGroup.SHOWING, aliases=("snooze",), argument=Argument("[duration]"), is_local=True,
             in_replay=False, where=CommandLocation("problems", "Select a problem"),
             keywords="mute, silence, silence alert, acknowledge, ack, dismiss, ignore, suppress"),
     Command("scale", "equals_sign", "sparkline scale", "toggle a shared scale for all sparklines", HelpGroup.SHOWING,

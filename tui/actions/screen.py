@@ -24,7 +24,7 @@ class Screen(NamedTuple):
     """The declaration of a console screen: its view class, key, help text, tab and required data."""
 
     name: str
-    """The identifier of the screen, which also opens it on the command line."""
+    """The identifier of the screen, which also opens it on the command line unless it has a `word`."""
     view: str
     """The dotted path of the view class below `ktui.tui.views`. The first frame loads one view, and the others
     load in the background.
@@ -61,7 +61,7 @@ class Screen(NamedTuple):
     begins_anew: bool = False
     """Whether reopening the screen sends the `begin` command to its view, which discards earlier input."""
     word: str = ""
-    """The command word that is shown, if it differs from the name."""
+    """The command word, if it differs from the name."""
     keywords: str = ""
     resumes: bool = False
     """Whether the screen's key returns to its last subject, because that is still running, instead of to its picker."""
@@ -97,7 +97,7 @@ class Screen(NamedTuple):
             self.title or self.name,
             self.help,
             HelpGroup.SCREENS,
-            aliases=tuple(filter(None, (self.word, self.name, *self.words))),
+            aliases=(self.word or self.name, *self.words),
             keywords=self.keywords,
             argument=self.argument,
             destination=self.leads,

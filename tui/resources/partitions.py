@@ -56,7 +56,7 @@ RESOURCE_TYPE: Final = ResourceType(
                "partition leader, leader epoch, eligible leader replicas"),
         Screen("moves", "reassignments.view.ReassignmentsView", "", "show the progress of reassignments", ("moves",),
                title="reassignments", word="reassignments", in_replay=False, problems=(ProblemKind.MOVE_STUCK,),
-               keywords="reassignment status, reassignment progress, throttle, replication throttle"),
+               keywords="reassignment status, reassignment progress, running moves, throttle, replication throttle"),
     ),
     (
         Command("elect", "E", "elect leaders", "elect preferred leaders", HelpGroup.CHANGING,

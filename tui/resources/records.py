@@ -139,7 +139,7 @@ RESOURCE_TYPE: Final = ResourceType(
                 "consume from timestamp, consume from offset, consume from beginning, consume from date, last records, "
                 "latest records, time range"),
         Command("budget", "", "rate limit", "limit the read rate (20, or none); < halves it, > doubles it",
-                HelpGroup.SHOWING, aliases=("rate-limit", "budget"), argument=Argument("MB/s"), is_local=True,
+                HelpGroup.SHOWING, aliases=("rate-limit",), argument=Argument("MB/s"), is_local=True,
                 where=_OPEN),
         Command("key-format", "", "key format", "display and search keys in another format", HelpGroup.SHOWING,
                 aliases=("key-format",), argument=Argument("FORMAT", names=_complete_format), is_local=True,

@@ -106,8 +106,8 @@ def _charted_topics(location: Location) -> tuple[str, ...]:
 def _sort_command(name: str, help_text: str, *, keywords: str, word: str = "") -> Command:
     """Create a command that opens the topic list in the named order."""
     location = Location(ScreenName.TOPICS, aspect=name)
-    words = (word, name) if word else (name,)
-    return Command(name, "", words[0], help_text, HelpGroup.SCREENS, aliases=words, keywords=keywords,
+    word = word or name
+    return Command(name, "", word, help_text, HelpGroup.SCREENS, aliases=(word,), keywords=keywords,
                    destination=lambda _: location, starts_over=True)  # fmt: skip
 
 

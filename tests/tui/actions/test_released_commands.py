@@ -22,11 +22,11 @@ NAMES = """
 """
 WORDS = """
     overview brokers topics partitions problems urp=problems groups lag=groups events tail quorum
-    controllers=quorum connectors topic chart moves broker may-stop group why group-history acls acl=acls users
-    quotas connector schemas schema=schemas subjects=schemas dlq dead-letters=dlq earlier not-now=put-off scale
-    pause utc refresh retry-zookeeper slower faster next-problem step step-back seek busiest stopped began
+    controllers=quorum connectors topic chart broker group why group-history acls acl=acls users
+    quotas connector schemas schema=schemas subjects=schemas dlq dead-letters=dlq earlier scale
+    pause utc refresh retry-zookeeper slower faster next-problem step step-back seek busiest stopped
     create delete produce add-partitions config=edit-config delete-records recreate elect move reassign=move
-    clear-throttle unregister from budget reset=reset-offsets delete-group grant=make-rule revoke=delete-rule
+    clear-throttle unregister from reset=reset-offsets delete-group grant=make-rule revoke=delete-rule
     add-user set-password delete-user add-quota restart=restart-connector pause-connector resume-connector
     stop-connector edit-connector create-connector delete-connector compatibility=set-compatibility
     delete-schema send-back lock clusters cluster=clusters theme help quit q=quit

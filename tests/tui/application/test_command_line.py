@@ -81,7 +81,7 @@ def test_command_bar_completion_offers_commands_and_their_arguments() -> None:
 def test_command_bar_completes_a_synonym_such_as_rf_to_the_command_name() -> None:
     assert completions("rf", small(), may_change=True) == ["reassign"]
     assert completions("rf", small(), may_change=False) == []
-    assert completions("not-n", small(), may_change=True) == ["snooze"]
+    assert completions("gran", small(), may_change=True) == ["create-acl"]
 
 
 @pytest.mark.parametrize("name", ["messages", "snoo"])

@@ -186,7 +186,7 @@ def test_each_console_screen_that_needs_an_unsupported_api_names_that_api() -> N
         ":acls": "ACLs could not be read: the server does not support DescribeAcls",
         ":users": "SCRAM users could not be read: the server does not support DescribeUserScramCredentials",
         ":quotas": "Quotas could not be read: the server does not support DescribeClientQuotas",
-        ":moves": "Cannot list reassignments: the server does not support ListPartitionReassignments",
+        ":reassignments": "Cannot list reassignments: the server does not support ListPartitionReassignments",
     }
     with (
         refusing(UNSUPPORTED_VERSION) as server,

@@ -156,10 +156,11 @@ def test_command_names_from_earlier_releases_are_aliases_of_the_current_names(
     assert f"\n  {preferred}" in PAGES[line.partition(" {}")[0].partition(" --")[0]].get_help()
 
 
-@pytest.mark.parametrize("name", ["down", "status"])
-def test_sandbox_down_and_status_accept_the_brokers_option_but_hide_it_from_help(name: str) -> None:
+@pytest.mark.parametrize("name", ["down", "status", "fault", "upgrade"])
+def test_commands_for_an_existing_sandbox_reject_the_options_for_a_new_one(name: str) -> None:
     text = PAGES[f"sandbox {name}"].get_help()
     assert "--data-dir" in text
     assert "--brokers" not in text
     assert "--brokers" in PAGES["sandbox up"].get_help()
-    assert parse(["sandbox", name, "--brokers", "1"]).params["brokers"] == 1
+    with pytest.raises(click.UsageError, match="--brokers"):
+        parse(["sandbox", name, "--brokers", "1"])

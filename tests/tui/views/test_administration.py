@@ -388,7 +388,7 @@ async def test_reassignments_are_listed_and_can_be_cancelled(stage: Stage) -> No
     stage.little.moving = {("payments", 0): ((3,), (1,)), ("payments", 1): ((3,), (1,))}
     async with console(SNAPSHOT, cluster=stage.cluster) as ui:
         await ui.press("colon")
-        await ui.type("moves")
+        await ui.type("reassignments")
         await ui.press("enter")
         await ui.until(lambda: "2 partitions" in ui.lines[2])
         await opened(ui, "X")
@@ -403,7 +403,7 @@ async def test_partition_is_deselected_when_its_reassignment_finishes(stage: Sta
     stage.little.moving = {("payments", 0): ((3,), (1,)), ("payments", 1): ((3,), (1,))}
     async with console(SNAPSHOT, cluster=stage.cluster) as ui:
         await ui.press("colon")
-        await ui.type("moves")
+        await ui.type("reassignments")
         await ui.press("enter")
         await ui.until(lambda: "2 partitions" in ui.lines[2])
         await ui.press("space")

@@ -162,7 +162,7 @@ async def test_problem_list_says_when_it_shows_only_the_worst_10_000_partitions(
 async def test_snoozed_problem_returns_to_the_header_after_the_given_duration() -> None:
     async with console(without_broker_2(small())) as ui:
         await ui.press("5")
-        for typed in ("not-now 2 moons", "not-now 2h"):
+        for typed in ("snooze 2 moons", "snooze 2h"):
             assert "snoozed" not in ui.header
             await ui.press("colon")
             await ui.type(typed)

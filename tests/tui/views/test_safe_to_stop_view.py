@@ -229,7 +229,7 @@ async def test_safe_to_stop_command_accepts_node_ids_or_a_rack(
 ) -> None:
     async with opened(small()) as ui:
         await ui.press("colon")
-        await ui.type(f"may-stop {typed}")
+        await ui.type(f"safe-to-stop {typed}")
         await ui.press("enter")
         await ui.until(lambda: title in ui.text)
 
@@ -316,7 +316,7 @@ async def test_safe_to_stop_verdict_is_withdrawn_when_the_user_selects_different
 async def test_safe_to_stop_command_reports_an_unknown_node_or_rack(brokers: Brokers, typed: str) -> None:
     async with opened(small()) as ui:
         await ui.press("colon")
-        await ui.type(f"may-stop {typed}")
+        await ui.type(f"safe-to-stop {typed}")
         await ui.press("enter")
         await ui.until(lambda: "No broker, controller or rack is named" in ui.text)
         assert "marked" not in ui.text
@@ -369,7 +369,7 @@ async def test_safe_to_stop_command_keeps_its_node_ids_if_an_admin_operation_has
     async with opened(small()) as ui:
         await ui.press("2", "colon")
         ui.app.state.changes_done += 1
-        await ui.type("may-stop 1 3")
+        await ui.type("safe-to-stop 1 3")
         await ui.press("enter")
         await ui.until(lambda: "Nodes 1 and 3 together" in ui.text)
 

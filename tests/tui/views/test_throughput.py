@@ -129,14 +129,14 @@ async def test_topic_list_can_be_limited_to_topics_whose_traffic_recently_stoppe
         await ui.press("s")
         await ui.until(lambda: len(names(ui)) == 4)
         await ui.press("colon")
-        await ui.type("began")
+        await ui.type("started")
         await ui.press("enter")
         assert names(ui) == ["orders"]
         await ui.press("3")
         await ui.until(lambda: len(names(ui)) == 4)
         await ui.pass_time(900)
         await ui.press("colon")
-        await ui.type("began")
+        await ui.type("started")
         await ui.press("enter")
         assert "No topic became active in the last 15 minutes." in ui.text
 

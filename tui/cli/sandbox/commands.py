@@ -32,8 +32,16 @@ from ktui.tui.cli.sandbox.text import sandbox_document, status_lines
 R = TypeVar("R")
 
 _MODES: Final = ("kraft", "zookeeper")
-_OPTIONS: Final = (
+_SELECTION_OPTIONS: Final = (
     click.option("--mode", type=click.Choice(_MODES), help="Cluster mode.  [default: kraft]"),
+    click.option(
+        "--data-dir",
+        type=click.Path(file_okay=False, path_type=Path),
+        metavar="DIR",
+        help="Directory for the sandbox's data and logs.  [default: one per mode in the state directory]",
+    ),
+)
+_CREATION_OPTIONS: Final = (
     click.option(
         "--kafka-version",
         metavar="VERSION",
@@ -58,12 +66,6 @@ _OPTIONS: Final = (
         "--security",
         type=click.Choice([security.value.lower() for security in SandboxSecurity]),
         help="Security setup. 'all' adds TLS, mTLS and SASL listeners, with certificates, users and an authorizer.",
-    ),
-    click.option(
-        "--data-dir",
-        type=click.Path(file_okay=False, path_type=Path),
-        metavar="DIR",
-        help="Directory for the sandbox's data and logs.  [default: one per mode in the state directory]",
     ),
     click.option(
         "--property",
@@ -112,7 +114,7 @@ _OPTIONS: Final = (
 
 
 def _sandbox_options(command: Callable[..., R]) -> Callable[..., R]:
-    """Add the sandbox options to a command, and pass them to it as a single `asked` argument.
+    """Add the options that select a sandbox, and pass all sandbox options as a single `asked` argument.
 
     Options before the subcommand name also apply.
     """
@@ -123,16 +125,17 @@ def _sandbox_options(command: Callable[..., R]) -> Callable[..., R]:
         context = click.get_current_context()
         collected: dict[str, Any] = context.meta.setdefault(__name__, {})
         for name in (field.name for field in fields(SandboxOptions)):
-            if context.get_parameter_source(name) is not ParameterSource.DEFAULT:
-                collected[name] = given[name]
-            given.pop(name)
+            value = given.pop(name, None)
+            if context.get_parameter_source(name) not in (None, ParameterSource.DEFAULT):
+                collected[name] = value
         return command(asked=SandboxOptions(**collected), **given)
 
-    return with_options(*_OPTIONS)(wrapper)
+    return with_options(*_SELECTION_OPTIONS)(wrapper)
 
 
 @click.group(cls=CommandGroup, invoke_without_command=True)
 @_sandbox_options
+@with_options(*_CREATION_OPTIONS)
 @click.pass_context
 def sandbox(context: click.Context, /, asked: SandboxOptions) -> int | None:
     """Run a local Kafka cluster.
@@ -150,6 +153,7 @@ def sandbox(context: click.Context, /, asked: SandboxOptions) -> int | None:
 
 @sandbox.command(cls=StrictCommand)
 @_sandbox_options
+@with_options(*_CREATION_OPTIONS)
 def up(asked: SandboxOptions) -> None:
     """Start the sandbox and leave it running.
 
@@ -238,15 +242,3 @@ def upgrade(asked: SandboxOptions, version: str, nodes: tuple[str, ...]) -> None
     """
     box = find_sandbox_with_node(asked, nodes[0] if nodes else "broker-1", print_progress)
     print_change_result("\n".join(status_lines(box.upgrade(version, nodes))))
-
-
-def _hide_creation_options(*commands: click.Command) -> None:
-    """Hide the options that only affect a new sandbox. They are still accepted, so that scripts can share them."""
-    for_creation = {field.name for field in fields(SandboxOptions)} - {"mode", "data_dir"}
-    for command in commands:
-        for option in command.params:
-            if isinstance(option, click.Option) and option.name in for_creation:
-                option.hidden = True
-
-
-_hide_creation_options(down, status, fault, upgrade)

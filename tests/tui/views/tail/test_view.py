@@ -210,11 +210,11 @@ async def test_settings_such_as_the_rate_limit_can_be_changed_while_a_tail_is_ru
         await publish_tail(ui, tails.last, numbered(0, 3))
         await ui.press("greater_than_sign")
         for command in (
-            "budget 20",
-            "budget none",
+            "rate-limit 20",
+            "rate-limit none",
             "from earliest",
             "from -5m",
-            "budget 5000",
+            "rate-limit 5000",
             "from nowhere",
         ):
             await ui.press("colon")
