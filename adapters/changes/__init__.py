@@ -18,6 +18,8 @@ The operation's `apply` returns `ChangeEvidence`, from which only the executor d
 - A plan carries its preconditions (`preconditions.py`). The executor checks them when planning and before sending,
   and audits each refusal. An advisory one is read again only if a prompt has marked the plan `as_reviewed`, and holds
   if it is unknown, unless it `guards_records`.
+- A predicted loss is a harm, not a warning (`harms.py`). The executor requires a typed confirmation for it, and
+  measures again before sending unless a script has only just made the plan. A new harm outdates the plan.
 - The guards follow the ID of the responding cluster (`adapters/client/connections/guarded_profiles.py`). Until that
   is known, a connection has the masks of all enforcing profiles. A command that reads records gets them from
   `tui/cli/guarded_clusters.py`.

@@ -22,6 +22,7 @@ import platformdirs
 
 from ktui.adapters.changes.change import ChangeSubject
 from ktui.adapters.changes.guard import GuardName
+from ktui.adapters.changes.harms import Harm, harm_documents
 from ktui.adapters.common.errors import GuardError
 from ktui.frozen import frozen
 
@@ -53,6 +54,8 @@ class AuditIntent:
     """The authenticated principal, or None if it is unknown (with a token, only the broker knows it)."""
     change_id: str = field(default_factory=lambda: uuid4().hex)
     """The ID that links the result line to the intent line."""
+    harms: tuple[Harm, ...] = ()
+    """The harms that the user has confirmed."""
 
 
 class AuditLog:
@@ -109,6 +112,7 @@ class AuditLog:
             "cluster": intent.cluster_name,
             "principal": intent.principal,
             "parameters": dict(intent.parameters),
+            **({"harms": harm_documents(intent.harms)} if intent.harms else {}),
             **_process_identity(),
         }
 

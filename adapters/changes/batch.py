@@ -12,6 +12,7 @@ from typing import Final
 
 from ktui.adapters.changes.change import YES, Change, ChangeSubject, Confirmation, ConfirmKind
 from ktui.adapters.changes.executor import ChangeExecutor
+from ktui.adapters.changes.harms import found_harms, harm_confirmation
 from ktui.adapters.changes.operation import ReportProgress
 from ktui.adapters.changes.plan import ChangeOutcome, ChangePlan, OutcomeState
 from ktui.adapters.changes.registry import operation_for
@@ -52,8 +53,12 @@ class ChangeBatch(Change):
         kinds = {operation_for(change).confirmation(change).kind for change in self.changes}
         if kinds <= {ConfirmKind.NONE, ConfirmKind.YES}:
             return YES
+        return Confirmation.phrase(self._phrase)
+
+    @property
+    def _phrase(self) -> str:
         verb = operation_for(self.changes[0]).name.partition("-")[0]
-        return Confirmation.phrase(f"{verb} {self.subject.text}")
+        return f"{verb} {self.subject.text}"
 
     def check(self) -> None:
         """Raise ConfigError if there are too many changes or one of them is invalid."""
@@ -89,6 +94,7 @@ class ChangeBatch(Change):
         for plan in plans:
             for warning in plan.warnings:
                 warned.setdefault(warning, []).append(_name(plan))
+        checks = tuple(check for plan in plans for check in plan.harm_checks)
         return replace(
             plans[0],
             subject=self.subject,
@@ -100,7 +106,8 @@ class ChangeBatch(Change):
             undo=plans[0].undo if has_one_undo else "see each entry above.",
             command=" && ".join(plan.command for plan in plans),
             kafka_command=None,
-            confirmation=self.confirmation,
+            confirmation=harm_confirmation(self.confirmation, self._phrase, found_harms(checks)),
+            harm_checks=checks,
             refusals=tuple(dict.fromkeys(refusal for plan in plans for refusal in plan.refusals)),
         )
 

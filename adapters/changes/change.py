@@ -179,6 +179,11 @@ class Confirmation:
         return Confirmation(ConfirmKind.PHRASE, expected)
 
     @property
+    def is_typed(self) -> bool:
+        """Return whether a script must pass the expected text to `--confirm`."""
+        return self.kind in (ConfirmKind.NAME, ConfirmKind.PHRASE)
+
+    @property
     def has_surrounding_spaces(self) -> bool:
         """Return whether the expected text starts or ends with whitespace, which is invisible but must be typed."""
         return self.expected != self.expected.strip()

@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import copy
+import time
 from collections.abc import Awaitable, Callable, Iterator, Sequence
 from dataclasses import field, replace
 from functools import partial
@@ -13,7 +14,7 @@ from typing import Final
 
 from ktui.adapters.changes.admin import AdminClient, ClusterInfo, TopicDefaults
 from ktui.adapters.changes.audit import AuditIntent, AuditLog, default_audit_path, default_state_directory
-from ktui.adapters.changes.change import Change, ChangeSubject, DocumentedChange
+from ktui.adapters.changes.change import Change, ChangeSubject, Confirmation, DocumentedChange
 from ktui.adapters.changes.evidence import evaluate_evidence, with_message
 from ktui.adapters.changes.guard import (
     ChangeGuard,
@@ -24,11 +25,19 @@ from ktui.adapters.changes.guard import (
     check_same_cluster,
     wrong_cluster_refusal,
 )
+from ktui.adapters.changes.harms import (
+    Harm,
+    found_harms,
+    harm_confirmation,
+    unconfirmed_harms,
+    without_absent_harms,
+)
 from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.lock import WriteLock
 from ktui.adapters.changes.observer import OBSERVER
 from ktui.adapters.changes.operation import ApplyContext, PlanContext, ReportProgress
 from ktui.adapters.changes.optional_reads import optional_reads_timeout
+from ktui.adapters.changes.outdated_plans import outdated_plan_error
 from ktui.adapters.changes.permissions import missing_permissions
 from ktui.adapters.changes.plan import (
     ChangeOutcome,
@@ -46,6 +55,7 @@ from ktui.adapters.changes.shell import (
     format_kafka_command,
     format_ktui_command,
     format_rollback_command,
+    with_confirmation,
 )
 from ktui.adapters.changes.topics.definition import save_definition
 from ktui.adapters.changes.user_sources import shared_user_sources
@@ -56,7 +66,7 @@ from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.connections.guarded_profiles import recognize, with_safeguards
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.cluster.model import ClusterSnapshot
-from ktui.adapters.common.concurrency import gather_pair, in_background
+from ktui.adapters.common.concurrency import gather_all, gather_pair, in_background
 from ktui.adapters.common.errors import (
     AdapterError,
     AuthorizationError,
@@ -74,6 +84,8 @@ from ktui.adapters.common.suggestions import naming_cluster
 from ktui.frozen import frozen
 
 _DELETED_TOPICS_DIRECTORY: Final = "deleted-topics"
+_FRESH_PLAN_S: Final = 2.0
+"""The age up to which a script's plan has itself measured the harms just before the change is sent."""
 _NO_CONTROLLER_WARNING: Final = (
     "The cluster has no active controller. This change may fail, or take effect only after an election."
 )
@@ -274,6 +286,8 @@ class ChangeExecutor:
         change, operation = draft.change, operation_for(draft.change)
         kafka_args = operation.kafka_command_args(change)
         objections = self._objections(change, identity.cluster_id, draft.impact)
+        guard = self._guard_for(identity.cluster_id)
+        harms = found_harms(draft.harm_checks)
         return ChangePlan(
             change=change,
             operation=operation.name,
@@ -284,26 +298,32 @@ class ChangeExecutor:
             receiver=draft.receiver or identity.receiver,
             facts=draft.facts,
             impact=draft.impact,
-            warnings=(
-                *self._guard_for(identity.cluster_id).near_misses(operation.topics(change)),
-                *draft.warnings,
-            ),
+            warnings=(*guard.near_misses(operation.topics(change)), *draft.warnings),
             undo=draft.undo,
-            command=" && ".join(
-                format_ktui_command(operation.command_args(part), self._target)
-                for part in operation.split_into_commands(change)
-            ),
+            command=self._command(change, harms),
             kafka_command=format_kafka_command(kafka_args, self._target) if kafka_args else None,
-            confirmation=operation.confirmation(change),
-            refusals=(*objections, *missing, *draft.refusals),
+            confirmation=_required_confirmation(change, harms),
+            refusals=(*objections, *guard.harm_refusals(harms), *missing, *draft.refusals),
             definitions=draft.definitions,
             disks=draft.disks,
             disk_limit=draft.disk_limit,
             concentration=draft.concentration,
             preconditions=draft.preconditions,
+            harm_checks=draft.harm_checks,
             profile_notices=tuple(one.notice for one in recognize(self._target, identity.cluster_id)),
             changes_nothing=draft.changes_nothing or operation.changes_nothing(change),
         )
+
+    def _command(self, change: Change, harms: Sequence[Harm]) -> str:
+        """Return the `ktui` command that makes the change, and confirms its harms."""
+        operation = operation_for(change)
+        commands = []
+        for part in operation.split_into_commands(change):
+            words = operation.command_args(part)
+            if harms:
+                words = with_confirmation(words, _required_confirmation(part, harms).expected)
+            commands.append(format_ktui_command(words, self._target))
+        return " && ".join(commands)
 
     async def validate(self, change: Change) -> ChangeResult:
         """Ask the controller to validate the change without applying it, if the operation supports that.
@@ -331,6 +351,7 @@ class ChangeExecutor:
         """
         if self.is_dry_run:
             raise GuardError(GuardName.DRY_RUN, "Nothing was changed, because this is a dry run.")
+        typed = without_absent_harms(typed, plan.confirmation)
         observer = OBSERVER.get()
         try:
             outcome = await self._apply_tracked(plan, typed, report)
@@ -401,6 +422,7 @@ class ChangeExecutor:
         saved_to: tuple[Path, ...] = ()
         try:
             await self._enforce_guards(plan, typed)
+            intent = replace(intent, harms=plan.harms)
             saved_to = await asyncio.to_thread(self._save_definitions, plan)
             if saved_to:
                 saved = {"saved_to": [str(path) for path in saved_to]}
@@ -443,9 +465,14 @@ class ChangeExecutor:
 
         The cluster's identity is read again, because it may have changed since planning.
         """
-        if not OPERATIONS_BY_NAME[plan.operation].overlaps_checks:
+        is_fresh = not plan.is_reviewed and time.monotonic() - plan.planned_at_s < _FRESH_PLAN_S
+        rechecks_harms = bool(plan.harm_checks) and not is_fresh
+        if rechecks_harms or not OPERATIONS_BY_NAME[plan.operation].overlaps_checks:
             await self._check_guards(plan, typed)
+            # Measuring can take seconds, which would outdate the preconditions.
+            measured = await self._measure_harms(plan) if rechecks_harms else ()
             await self._recheck(plan)
+            self._check_harms(plan, measured)
             return
         with in_background(self._recheck(plan)) as recheck:
             await self._check_guards(plan, typed)  # Its refusal takes precedence.
@@ -456,12 +483,24 @@ class ChangeExecutor:
         identity = await self._verified_identity(plan.change)
         objections = self._objections(plan.change, identity.cluster_id, plan.impact)
         planned = [refusal for refusal in plan.refusals if refusal.guard in _DECIDED_BY_PLAN]
-        for refusal in (*objections, *planned):
+        harmed = self._guard_for(identity.cluster_id).harm_refusals(plan.harms)
+        for refusal in (*objections, *harmed, *planned):
             raise refusal.as_error()
         check_same_cluster(plan.cluster_id, identity.cluster_id)
-        check_confirmation(
-            operation.subject(plan.change), operation.done, operation.confirmation(plan.change), typed
-        )
+        confirmation = _required_confirmation(plan.change, plan.harms)
+        check_confirmation(operation.subject(plan.change), operation.done, confirmation, typed)
+
+    async def _measure_harms(self, plan: ChangePlan) -> Sequence[Harm]:
+        with optional_reads_timeout(self._target.timeout_s):
+            results = await gather_all(check.measure(self.admin) for check in plan.harm_checks)
+        return [harm for harms in results for harm in harms]
+
+    def _check_harms(self, plan: ChangePlan, measured: Sequence[Harm]) -> None:
+        """Raise `GuardError` if a harm reaches a protected topic, or is not among those that were confirmed."""
+        for refusal in self._guard_for(plan.cluster_id).harm_refusals(measured):
+            raise refusal.as_error()
+        for harm in unconfirmed_harms(measured, plan.harms):
+            raise outdated_plan_error(f"a harm has appeared. {harm.sentence.rstrip('.')}")
 
     async def _recheck(self, plan: ChangePlan) -> None:
         operation = OPERATIONS_BY_NAME[plan.operation]
@@ -481,6 +520,7 @@ class ChangeExecutor:
         The change may have deleted its other topics by now.
         """
         await self._check_guards(plan, plan.confirmation.expected)
+        self._check_harms(plan, await self._measure_harms(plan))
         facts = (one for one in plan.preconditions if one.topic in (None, topic))
         with optional_reads_timeout(self._target.timeout_s):
             await verify_all(self.admin, facts)
@@ -576,6 +616,11 @@ class _StageTracker:
         if self.work is not None:
             self.work.progress = progress.sentence
         self._report(progress)
+
+
+def _required_confirmation(change: Change, harms: Sequence[Harm]) -> Confirmation:
+    operation = operation_for(change)
+    return harm_confirmation(operation.confirmation(change), operation.harm_name(change), harms)
 
 
 def _guarded_change(change: Change, cluster_id: str | None, impact: TopicImpact | None) -> GuardedChange:

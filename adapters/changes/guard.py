@@ -7,6 +7,7 @@ from dataclasses import field
 from enum import StrEnum
 
 from ktui.adapters.changes.change import ChangeSubject, Confirmation, SubjectKind
+from ktui.adapters.changes.harms import Harm
 from ktui.adapters.changes.lock import WriteLock
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.topic_names import is_internal_name
@@ -121,6 +122,14 @@ class ChangeGuard:
     def protecting_pattern(self, topic: str) -> str | None:
         """Return the first pattern that protects the topic, or None if there is none."""
         return next((p for p in self.protected_topics if matches(p, topic)), None)
+
+    def harm_refusals(self, harms: Iterable[Harm]) -> tuple[GuardRefusal, ...]:
+        """Return a refusal if one of the harms reaches a protected topic."""
+        for name in (name for harm in harms for name in harm.topics):
+            if (pattern := self.protecting_pattern(name)) is not None:
+                text = f"This change would harm {name}, which is protected by the pattern {pattern!r}."
+                return (GuardRefusal(GuardName.PROTECTED, f"{text} Nothing was changed."),)
+        return ()
 
     def near_misses(self, topics: Iterable[str]) -> Iterator[str]:
         """Yield a warning for each pattern that would protect one of these topics if it were a regular expression."""

@@ -164,7 +164,7 @@ class Operation(ABC, Generic[C]):
     action: ClassVar[str] = ""
     """The label of the dialog's button, if it differs from the first word of the documented use."""
     confirm_option: ClassVar[tuple[str, str]] = ("", "")
-    """The metavar and help text of `--confirm`. Both are empty if no name or phrase must be typed."""
+    """The metavar and help text of `--confirm`. Both are empty if no name or phrase is ever typed."""
     supports_validation: ClassVar[bool] = False
     """Whether the cluster can validate the change without applying it."""
     reads_snapshot: ClassVar[bool] = False
@@ -259,6 +259,11 @@ class Operation(ABC, Generic[C]):
         return (
             Confirmation.name(*self.subject(change).names) if self._confirms_by_name else self._confirmation
         )
+
+    def harm_name(self, change: C) -> str:
+        """Return the text that confirms a harm of a change that otherwise needs no typed confirmation."""
+        subject = self.subject(change)
+        return subject.names[0] if len(subject.names) == 1 else subject.text
 
     @abstractmethod
     def command_args(self, change: C) -> tuple[str, ...]:

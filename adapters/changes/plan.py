@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import time
 from collections.abc import Callable
 from dataclasses import field
 from enum import StrEnum
@@ -9,6 +10,7 @@ from pathlib import Path
 
 from ktui.adapters.changes.change import Change, ChangeSubject, Confirmation
 from ktui.adapters.changes.guard import GuardRefusal
+from ktui.adapters.changes.harms import Harm, HarmCheck, found_harms
 from ktui.adapters.changes.preconditions import Preconditions
 from ktui.adapters.changes.topics.definition import TopicDefinition
 from ktui.adapters.client.types import TopicDescription
@@ -70,6 +72,7 @@ class PlanDraft:
     """The most concentrated topic before and after such a change."""
     preconditions: Preconditions = field(default=(), compare=False, repr=False)
     """The preconditions that the plan has read. Checking the draft adds those of `Operation.preconditions`."""
+    harm_checks: tuple[HarmCheck, ...] = ()
     changes_nothing: bool = False
     is_checked: bool = field(default=False, compare=False, repr=False)
 
@@ -115,6 +118,13 @@ class ChangePlan:
     is_reviewed: bool = field(default=False, compare=False)
     """Whether the user confirmed the plan at a prompt or in a dialog."""
     preconditions: Preconditions = field(default=(), compare=False, repr=False)
+    harm_checks: tuple[HarmCheck, ...] = ()
+    planned_at_s: float = field(default_factory=time.monotonic, compare=False, repr=False)
+
+    @property
+    def harms(self) -> tuple[Harm, ...]:
+        """Return the predicted losses, which `confirmation` covers."""
+        return found_harms(self.harm_checks)
 
     @property
     def name(self) -> str:

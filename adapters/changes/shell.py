@@ -18,6 +18,16 @@ def format_ktui_command(words: Sequence[str], target: ConnectionConfig) -> str:
     return SuggestedCommand(words).render(options_for_changes(target))
 
 
+def with_confirmation(words: Sequence[str], text: str) -> tuple[str, ...]:
+    """Return the arguments of a command with `--confirm TEXT` in place of any other confirmation."""
+    stale = {at + step for at, word in enumerate(words) if _is_confirm_option(word) for step in (0, 1)}
+    return (*(word for at, word in enumerate(words) if at not in stale), "--confirm", text)
+
+
+def _is_confirm_option(word: str) -> bool:
+    return word == "--confirm" and not isinstance(word, Positional)
+
+
 def format_kafka_command(words: Sequence[str], target: ConnectionConfig) -> str:
     """Return a shell-quoted command for the Kafka tool named by `words[0]`, with the connection options added."""
     servers = ",".join(str(address) for address in target.bootstrap_servers) or "HOST:PORT"

@@ -95,6 +95,7 @@ def _effect(plan: ChangePlan, state: str) -> str:
 
 
 def _plan_document(plan: ChangePlan) -> dict[str, object]:
+    from ktui.adapters.changes.harms import harm_documents
     from ktui.adapters.changes.registry import operation_for
 
     return {
@@ -105,6 +106,8 @@ def _plan_document(plan: ChangePlan) -> dict[str, object]:
         "has_effect": not plan.changes_nothing,
         "facts": plan.facts,
         "warnings": (*plan.profile_notices, *plan.warnings),
+        "harms": harm_documents(plan.harms),
+        "confirm": plan.confirmation.expected if plan.confirmation.is_typed else None,
         "refusals": [refusal.sentence for refusal in plan.refusals],
         "undo": plan.undo,
     }

@@ -42,7 +42,7 @@ def plan_lines(
 def _iter_plan_lines(plan: ChangePlan, cluster: str, environment: str | None, width: int) -> Iterator[Line]:
     """Yield the lines of a plan, putting the warnings before the facts if there are many facts."""
     yield target_line(plan.subject.text, cluster, environment)
-    yield from refusal_lines(plan)
+    yield from objection_lines(plan)
     facts = [line(_console_text(fact, plan)) for fact in plan.facts]
     warnings = list(warning_lines(plan))
     chart = (*disk_chart(plan.disks, plan.disk_limit, width), *concentration_lines(plan.concentration))
@@ -63,10 +63,12 @@ def warning_lines(plan: ChangePlan) -> Iterator[Line]:
     return ((TextRun(f"▲ {_console_text(warning, plan)}", Tone.WARN),) for warning in plan.warnings)
 
 
-def refusal_lines(plan: ChangePlan) -> Iterator[Line]:
-    """Yield one line for each reason that the plan cannot be applied."""
+def objection_lines(plan: ChangePlan) -> Iterator[Line]:
+    """Yield one line for each reason that the plan cannot be applied, and then one for each harm."""
     for refusal in plan.refusals:
         yield (TextRun(f"✕ {_console_text(refusal.sentence, plan)}", Tone.BAD),)
+    for harm in plan.harms:
+        yield (TextRun(f"▲ Harm: {_console_text(harm.sentence, plan)}", Tone.BAD),)
 
 
 def is_successful(outcome: ChangeOutcome) -> bool:

@@ -91,8 +91,7 @@ class ConfirmName(Dialog[bool]):
         self._was_confirmed = False
         self.is_refused = False
         self._body = LinesPanel(body, wrap=True, focusable=True, id="body")
-        prompt_lines = (line(prompt),) if self._IS_COMPACT else _prompt_lines(prompt, expected, wanted)
-        self._prompt = LinesPanel(prompt_lines, wrap=True, id="prompt")
+        self._prompt = LinesPanel(self._prompt_for(prompt), wrap=True, id="prompt")
         self._typed_name = LineInput(id="name")
         self._entry = Horizontal(Note(line(TextRun("> ", Tone.KEY))), self._typed_name, id="entry")
         self._status = LinesPanel(wrap=True, id="status")
@@ -121,6 +120,18 @@ class ConfirmName(Dialog[bool]):
     def name_is_complete(self) -> bool:
         """Return whether the typed name matches the expected name exactly."""
         return self._typed_name.value == self.expected
+
+    def require(self, expected: str, prompt: str, wanted: str) -> None:
+        """Require another text, and discard what the user has typed without seeing the new prompt."""
+        self.expected = expected
+        self._wanted = wanted
+        self._update_panel(self._prompt, self._prompt_for(prompt))
+        if self.is_attached:
+            self._typed_name.value = ""
+            self._act.block(self._locked_reason)
+
+    def _prompt_for(self, prompt: str) -> tuple[Line, ...]:
+        return (line(prompt),) if self._IS_COMPACT else _prompt_lines(prompt, self.expected, self._wanted)
 
     def set_body(self, lines: Sequence[Line]) -> None:
         """Replace the body text and allow confirmation, showing the name input again if `wait` hid it."""

@@ -8,9 +8,10 @@ from collections.abc import Callable, Sequence
 from functools import partial
 from typing import TYPE_CHECKING
 
-from ktui.adapters.changes.change import Change, ConfirmKind, SubjectKind
+from ktui.adapters.changes.change import Change, SubjectKind
 from ktui.adapters.changes.dry_run import NO_VALIDATION, ONE_PARTITION, validate_if_possible
 from ktui.adapters.changes.guard import GuardName
+from ktui.adapters.changes.harms import without_absent_harms
 from ktui.adapters.changes.optional_reads import optional_reads_timeout
 from ktui.adapters.changes.outdated_plans import as_reviewed
 from ktui.adapters.changes.plan import ChangeOutcome, ChangePlan, ChangeProgress, ChangeStage, OutcomeState
@@ -162,8 +163,25 @@ def _print_objections(plan: ChangePlan) -> None:
         print_error(f"note: {safe(operation_for(plan.change).already_text(plan.change))}.")
     for warning in plan.warnings:
         print_error(f"note: {safe(warning)}")
+    _print_harms_to_confirm(plan)
     for refusal in plan.refusals:
         print_error(f"note: this change would be blocked: {safe(refusal.sentence)}")
+
+
+def _print_harms(plan: ChangePlan) -> None:
+    for harm in plan.harms:
+        print_error(f"harm: {safe(harm.sentence)}")
+
+
+def _print_harms_to_confirm(plan: ChangePlan) -> None:
+    """Print the harms of a plan that is not applied, and the confirmation that they would require."""
+    _print_harms(plan)
+    if plan.harms and not plan.refusals:
+        print_error(f"note: a script must accept this with --confirm {_quoted_confirmation(plan)}")
+
+
+def _quoted_confirmation(plan: ChangePlan) -> str:
+    return safe(shlex.quote(plan.confirmation.expected))
 
 
 async def validate_change(operator: ChangeExecutor, change: Change) -> int:
@@ -175,35 +193,43 @@ async def validate_change(operator: ChangeExecutor, change: Change) -> int:
         print_message(fact)
     for warning in plan.warnings:
         print_error(f"note: {safe(warning)}")
+    _print_harms_to_confirm(plan)
     print_message(operation_for(change).dry_run_message(change, result))
     return ExitCode.DONE
 
 
 def _has_prompt(plan: ChangePlan, confirmed: str | None) -> bool:
     """Return whether `obtain_confirmation` asks the user about a plan that no guard refuses."""
-    is_typed = plan.confirmation.kind not in (ConfirmKind.NONE, ConfirmKind.YES) and confirmed is None
+    is_typed = plan.confirmation.is_typed and confirmed is None
     return (is_typed or plan.confirmation.is_prompted) and is_interactive()
 
 
 async def obtain_confirmation(plan: ChangePlan, confirmed: str | None) -> str | None:
-    """Return the confirmation text for a plan, from `--confirm` or from a prompt.
+    """Print a plan's harms, and return its confirmation text, from `--confirm` or from a prompt.
 
     For a simple yes/no confirmation, running the command is enough. Raises `GuardError` if a prompt is needed
-    but there is no terminal.
+    but there is no terminal, or if `--confirm` does not cover the harms.
     """
     confirmation = plan.confirmation
+    _print_harms(plan)
     if confirmation.is_prompted and not plan.refusals and is_interactive():
         answer = await prompt_line("Continue? [y/N] ") or ""
         return confirmation.expected if answer.strip().lower() in ("y", "yes") else None
-    if confirmation.kind in (ConfirmKind.NONE, ConfirmKind.YES) or plan.refusals:
+    if not confirmation.is_typed or plan.refusals:
         return confirmation.expected
+    is_confirmed = without_absent_harms(confirmed, confirmation) == confirmation.expected
+    if plan.harms and not is_confirmed and (confirmed is not None or not is_interactive()):
+        raise GuardError(
+            GuardName.NAME,
+            f"Nothing was changed, because the harm was not confirmed. To accept it, run: {safe(plan.command)}",
+        )
     if confirmed is not None:
         return confirmed
     if not is_interactive():
         raise GuardError(
             GuardName.NAME,
             f"Nothing was changed: {safe(plan.name)} was not confirmed. Without a terminal, confirm "
-            f"with --confirm {safe(shlex.quote(confirmation.expected))}.",
+            f"with --confirm {_quoted_confirmation(plan)}.",
         )
     lines = fit_facts(plan.facts, sys.stderr)
     spaces_hint = ", including the leading or trailing spaces," if confirmation.has_surrounding_spaces else ""

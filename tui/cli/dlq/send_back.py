@@ -13,7 +13,7 @@ from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import NothingToDoError
 from ktui.adapters.live.oneshot import open_cluster
 from ktui.tui.cli.changes.change_command import parse_field_values
-from ktui.tui.cli.changes.run_change import report_lost, report_outcome, show_plan
+from ktui.tui.cli.changes.run_change import obtain_confirmation, report_lost, report_outcome, show_plan
 from ktui.tui.cli.exits import ExitCode, print_error, print_note, run_command
 from ktui.tui.cli.printing import print_change_result, print_json
 
@@ -47,9 +47,8 @@ async def _send_back(target: ConnectionConfig, change: SendBack, *, executes: bo
             return ExitCode.DONE
         for message in () if plan.refusals else (*plan.facts, *plan.warnings):
             print_note(message)
-        outcome = await executor.apply(
-            plan, typed=plan.confirmation.expected, report=_ThrottledProgress().report
-        )
+        typed = await obtain_confirmation(plan, None)
+        outcome = await executor.apply(plan, typed=typed, report=_ThrottledProgress().report)
     if as_json:
         print_json(_result_document(change, plan, outcome))
     return report_outcome(outcome, print_error if as_json else print_change_result)

@@ -20,7 +20,7 @@ from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import NothingToDoError
 from ktui.adapters.live.oneshot import open_cluster, require_topics
 from ktui.tui.cli.changes.change_command import is_given, parse_field_values
-from ktui.tui.cli.changes.run_change import print_plan_notes, report_outcome
+from ktui.tui.cli.changes.run_change import obtain_confirmation, print_plan_notes, report_outcome
 from ktui.tui.cli.exits import ExitCode, print_error, print_note, run_command
 from ktui.tui.cli.partitions.balance_output import plan_document, print_plan, save_plan
 from ktui.tui.cli.partitions.balance_progress import PlanningProgress, RunProgress
@@ -120,6 +120,7 @@ async def execute_run(executor: ChangeExecutor, plan: ChangePlan, *, as_json: bo
     """Apply the plan of a batched run, showing its progress, and report the outcome."""
     for warning in plan.warnings:
         print_note(safe(warning))
+    typed = await obtain_confirmation(plan, None)
     with RunProgress(is_terminal=sys.stderr.isatty()) as progress:
-        outcome = await executor.apply(plan, typed=plan.confirmation.expected, report=progress.report)
+        outcome = await executor.apply(plan, typed=typed, report=progress.report)
     return report_outcome(outcome, print_error if as_json else print_change_result)

@@ -26,7 +26,7 @@ from ktui.adapters.parsing.timestamps import InvalidTimeError, parse_timestamp_m
 from ktui.adapters.polling.scope import CHANGE
 from ktui.tui.cli.changes.change_command import parse_field_values
 from ktui.tui.cli.changes.change_progress import apply_with_progress, terminal_progress
-from ktui.tui.cli.changes.run_change import print_plan_notes, report_outcome
+from ktui.tui.cli.changes.run_change import obtain_confirmation, print_plan_notes, report_outcome
 from ktui.tui.cli.exits import ExitCode, print_error, print_note, run_command
 from ktui.tui.cli.guarded_clusters import for_reading, with_known_profiles
 from ktui.tui.cli.printing import print_change_result, print_lines, print_text
@@ -115,7 +115,7 @@ async def _restore(target: ConnectionConfig, change: RestoreTopic, *, executes: 
             return ExitCode.GUARDED if is_unsafe else ExitCode.DONE
         for note in (*plan.warnings, *(refusal.sentence for refusal in plan.refusals[1:])):
             print_note(safe(note))
-        outcome = await apply_with_progress(executor, plan, plan.confirmation.expected)
+        outcome = await apply_with_progress(executor, plan, await obtain_confirmation(plan, None))
     if as_json:
         print_change_result(_restore_json(plan, outcome), is_json=True)
     return report_outcome(outcome, (lambda _: None) if as_json else print_change_result)

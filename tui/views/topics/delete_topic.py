@@ -15,7 +15,7 @@ from ktui.adapters.cluster.stale_sizes import brokers_with_stale_sizes, has_stal
 from ktui.adapters.common.formats import counted
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.dialogs.change_dialog import ChangeDialog
-from ktui.tui.dialogs.change_plan import refusal_lines, target_line, warning_lines
+from ktui.tui.dialogs.change_plan import objection_lines, target_line, warning_lines
 from ktui.tui.text.formats import UNKNOWN, age, number, rate, size_with_unit
 from ktui.tui.text.sanitise import safe
 from ktui.tui.tty.terminal import is_served
@@ -90,7 +90,7 @@ def _iter_deletion_lines(
 ) -> Iterator[Line]:
     """Yield the lines of a deletion plan: the target, refusals, size, activity and warnings."""
     yield target_line(plan.name, cluster, environment)
-    yield from refusal_lines(plan)
+    yield from objection_lines(plan)
     impact = plan.impact or TopicImpact(None, None)
     size = (
         size_with_unit(impact.size_bytes) if stale_bytes is None else f"{size_with_unit(stale_bytes)} (stale)"

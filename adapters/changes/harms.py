@@ -1,0 +1,106 @@
+"""The losses that a plan predicts, and the confirmation that they require.
+
+A warning informs the user. A harm stops the change until the user confirms it, so it needs evidence: a needless
+refusal teaches people to confirm everything. Only a change that is destructive by nature is a harm when its effect
+cannot be measured.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Awaitable, Callable, Iterable, Sequence
+from dataclasses import field
+from enum import StrEnum
+from typing import Final
+
+from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.changes.change import Confirmation, ConfirmKind
+from ktui.frozen import frozen
+
+HARM_CONFIRM_OPTION: Final = (
+    "TEXT",
+    "Accept a predicted harm without a prompt, by repeating the text that ktui asks for.",
+)
+"""The `Operation.confirm_option` of a change that needs no confirmation unless it causes harm."""
+
+
+class HarmKind(StrEnum):
+    """What a harm does. JSON output and the audit log show the value, and a confirmation phrase its words."""
+
+    LOSE_RECORDS = "lose-records"
+    STOP_WRITES = "stop-writes"
+    CUT_OFF_CLIENTS = "cut-off-clients"
+    SET_UNKNOWN_CONFIG = "set-unknown-config"
+
+    @property
+    def clause(self) -> str:
+        """Return the text that names this harm at the end of a confirmation phrase."""
+        return f" and {self.value.replace('-', ' ')}"
+
+
+_ALWAYS_NAMED: Final[frozenset[HarmKind]] = frozenset()
+"""The harms that cannot be undone with ktui, so that a name which a script passes for a lesser harm is not enough."""
+
+
+@frozen
+class Harm:
+    """A predicted loss of records, offsets, availability or access."""
+
+    kind: HarmKind
+    sentence: str
+    """The measured effect. It names its resource, because a batch lists the harms of several plans."""
+    resource: str = ""
+    """Tells harms of one kind apart. A confirmation covers a kind and a resource, whatever their counts become."""
+    topics: tuple[str, ...] = ()
+    """The topics that suffer although the change does not name them. A protected one refuses the change."""
+
+
+@frozen
+class HarmCheck:
+    """The harms that a plan has found, and the way to measure them again before the change is sent.
+
+    A change that can cause harm has a check even if nothing was found. `measure` decides what a failed read means.
+    """
+
+    found: tuple[Harm, ...]
+    measure: Callable[[AdminClient], Awaitable[Iterable[Harm]]] = field(compare=False, repr=False)
+
+
+def found_harms(checks: Iterable[HarmCheck]) -> tuple[Harm, ...]:
+    return tuple(harm for check in checks for harm in check.found)
+
+
+def unconfirmed_harms(measured: Iterable[Harm], confirmed: Iterable[Harm]) -> list[Harm]:
+    """Return the measured harms that the confirmed ones do not cover."""
+    covered = {(harm.kind, harm.resource) for harm in confirmed}
+    return [harm for harm in measured if (harm.kind, harm.resource) not in covered]
+
+
+def harm_confirmation(usual: Confirmation, name: str, harms: Sequence[Harm]) -> Confirmation:
+    """Return the confirmation of a change with these harms.
+
+    That is `name`, unless the change needs a typed confirmation anyway. Scripts pass that one without knowing
+    of the harms, so the phrase then names them.
+    """
+    kinds = {harm.kind for harm in harms}
+    named = kinds if usual.is_typed else kinds & _ALWAYS_NAMED
+    if named:
+        clauses = "".join(kind.clause for kind in HarmKind if kind in named)
+        return Confirmation.phrase((usual.expected if usual.is_typed else name) + clauses)
+    if not kinds:
+        return usual
+    return Confirmation(ConfirmKind.PHRASE if " " in name else ConfirmKind.NAME, name)
+
+
+def without_absent_harms(typed: str | None, confirmation: Confirmation) -> str | None:
+    """Remove the harms that are not predicted from a phrase, so that a script which accepts them runs without them."""
+    if typed is None:
+        return None
+    for kind in HarmKind:
+        if kind.clause not in confirmation.expected:
+            typed = typed.replace(kind.clause, "")
+    return typed
+
+
+def harm_documents(harms: Iterable[Harm]) -> list[dict[str, str]]:
+    """Return harms as they appear in JSON output and the audit log."""
+    return [{"kind": harm.kind.value, "message": harm.sentence} for harm in harms]
