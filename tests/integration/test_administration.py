@@ -25,7 +25,7 @@ from ktui.adapters.changes.topics.definition import load_definition
 from ktui.adapters.common.errors import GuardError, RequestError
 from ktui.adapters.sandbox.cluster import Sandbox
 from tests.integration.broker_configs import ON_BROKER
-from tests.integration.real import NO_LIMIT, WITHIN_S, Real
+from tests.integration.real import NO_LIMIT, ROOT, WITHIN_S, Real
 from tests.support.clients.independent import wait_until
 
 pytestmark = pytest.mark.integration
@@ -279,3 +279,28 @@ async def test_leader_election_is_refused_when_the_preferred_leader_already_lead
         with pytest.raises(RequestError, match="preferred leader"):
             await operator.plan(ElectLeaders({"led": (0,)}))
     await asyncio.to_thread(real.client.delete, "led")
+
+
+def test_audit_log_of_a_release_is_continued_with_the_same_fields_and_values(real: Real) -> None:
+    # 0.7.0 wrote the file for these commands. Scripts read old and new lines alike.
+    released = (ROOT / "tests/released/audit-0.7.0.jsonl").read_text()
+    log = real.state / "ktui" / "audit.jsonl"
+    log.parent.mkdir(exist_ok=True)
+    log.write_text(released)
+    week = "retention.ms=604800000"
+    real.done(
+        "topic", "create", "audited", "--partitions", "2", "--replication-factor", "1", "--config", week
+    )
+    real.done("config", "set", "--topic", "audited", "retention.ms=1209600000")
+    real.done("topic", "alter", "audited", "--partitions", "3")
+    assert real.ktui("topic", "delete", "audited", "--confirm", "audited", "--read-only").returncode == 3
+    real.done("topic", "delete", "audited", "--confirm", "audited")
+    assert log.read_text().startswith(released)
+    old = [json.loads(line) for line in released.replace("orders", "audited").splitlines()]
+    for before, now in zip(old, real.audit()[len(old) :], strict=True):
+        assert before.keys() <= now.keys()
+        assert before["parameters"].keys() <= now["parameters"].keys()
+        for name in ("phase", "operation", "subject", "principal", "outcome"):
+            assert now.get(name) == before.get(name)
+        for name in before["parameters"].keys() - {"topic_id", "saved_to", "size_bytes"}:
+            assert now["parameters"][name] == before["parameters"][name]
