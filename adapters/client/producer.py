@@ -14,12 +14,14 @@ from typing import Final, TypeVar
 
 from ktui.adapters.client.batches.builder import NO_PRODUCER_ID, BatchBuilder, ProducerId
 from ktui.adapters.client.client import KafkaClient, Send, before_change
+from ktui.adapters.client.connections.blocking.policy import DeniedByPolicyError
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.connections.timeouts import network_timeout
 from ktui.adapters.client.leaders import LeaderMap
 from ktui.adapters.client.protocol.error_codes import ErrorCode, error_for_code
 from ktui.adapters.client.requests import produce as requests
+from ktui.adapters.client.requests.config_reader import config_reader_for
 from ktui.adapters.client.requests.find_coordinator import find_coordinator
 from ktui.adapters.client.requests.internal_topics import uncreatable_message, uncreatable_topics
 from ktui.adapters.client.retries import NO_RETRY, may_repeat_read, pause_s
@@ -30,6 +32,7 @@ from ktui.adapters.common.errors import (
     AdapterError,
     AuthorizationError,
     ConnectionLostError,
+    FailureKind,
     NoResponseError,
     NotSupportedError,
     ProtocolError,
@@ -44,6 +47,8 @@ _ACKS_SHARE: Final = 0.8
 _RETRY_TIMEOUTS: Final = 3
 _REFRESH_TIMEOUT_S: Final = 2.0
 _ABORT_TIMEOUT_S: Final = 3.0
+_ID_BLOCK_S: Final = 2.0
+"""A healthy broker gets a new block of producer IDs well within this time."""
 _MAX_REQUEST_BYTES: Final = 1 << 20
 _SEQUENCE_MODULUS: Final = 1 << 31
 _POSSIBLE_AFTER_APPEND: Final = frozenset({
@@ -51,6 +56,12 @@ _POSSIBLE_AFTER_APPEND: Final = frozenset({
     ErrorCode.NETWORK_EXCEPTION, ErrorCode.KAFKA_STORAGE_ERROR, ErrorCode.UNKNOWN_SERVER_ERROR,
 })  # fmt: skip
 """The errors that a leader can return after it has appended the batch. Every other code proves that it has not."""
+
+
+class NoProducerIdError(AdapterError):
+    """Raised when a broker needs ZooKeeper for more producer IDs, and ZooKeeper seems down."""
+
+    kind = FailureKind.ZOOKEEPER_SUSPECTED
 
 
 @dataclass(eq=False)
@@ -168,9 +179,10 @@ class Producer:
     async def _init_producer_id(self) -> ProducerId:
         """Request a new producer ID or epoch.
 
-        A non-transactional producer gets NO_PRODUCER_ID if idempotence is not permitted or not supported.
+        A non-transactional producer gets NO_PRODUCER_ID if idempotence is not permitted or not supported, or if
+        the request would block a broker during a ZooKeeper outage.
         """
-        init = partial(requests.init_producer_id, txn_timeout=TRANSACTION_TIMEOUT)
+        init = partial(_request_producer_id, patient_until=asyncio.get_running_loop().time() + _ID_BLOCK_S)
         if self.transactional_id is not None:
             return await self._retry(partial(self._on_coordinator, ApiKey.INIT_PRODUCER_ID, init))
         send = partial(init, transactional_id=None)
@@ -180,6 +192,8 @@ class Producer:
             )
         except (AuthorizationError, NotSupportedError):
             return NO_PRODUCER_ID  # Before Kafka 2.8, a producer ID requires IdempotentWrite on the cluster.
+        except DeniedByPolicyError:
+            return NO_PRODUCER_ID
 
     async def _send_with_retries(self, batches: Sequence[ProducerBatch]) -> None:
         """Send the batches until each is acknowledged or has a final error."""
@@ -344,6 +358,21 @@ class Producer:
                     raise
             await asyncio.sleep(pause_s(attempt))
             attempt += 1
+
+
+async def _request_producer_id(
+    link: Link, transactional_id: str | None, *, patient_until: float
+) -> ProducerId:
+    """Send InitProducerId once. A broker that has no IDs left responds as if its coordinator were loading."""
+    try:
+        return await requests.init_producer_id(link, transactional_id, TRANSACTION_TIMEOUT)
+    except RequestError as error:
+        is_late = asyncio.get_running_loop().time() >= patient_until
+        if error.code == ErrorCode.COORDINATOR_LOAD_IN_PROGRESS and is_late:
+            reader = await config_reader_for(link)
+            if reader is not None and (outage := await reader.suspected_outage(link)) is not None:
+                raise NoProducerIdError(f"{outage}, so the broker cannot assign a producer ID") from None
+        raise
 
 
 def _split_into_requests(batches: Sequence[ProducerBatch]) -> Iterator[list[ProducerBatch]]:

@@ -64,6 +64,8 @@ class ConfigSourcePoller(Poller):
     def read_from_broker(self) -> str:
         """Read all topic configs again at the user's request, and return a message that says what happens."""
         if (reader := self._readers.current) is not None and reader.last_values is not None:
+            if reader.is_ensemble_gone:
+                return "Not sent: ZooKeeper seems down. If you know that it is up, use :retry-zookeeper."
             if reader.reach is Reach.DOWN or reader.has_overdue_read:
                 return f"Not sent: ZooKeeper seems down. If you know that it is up, restart ktui with {OVERRIDE}."
             reader.outdated_before = time.time()
@@ -90,8 +92,11 @@ class ConfigSourcePoller(Poller):
         with suppress(AdapterError):
             if await reader.connect(self.state.any_broker()) is not None:
                 return True
-        is_down = self._policy.has_stopped() or (reader.suspects_outage and not self._policy.allows())
-        return False if is_down else None
+        return False if reader.suspects_outage and not self._policy.allows() else None
+
+    async def retry(self) -> bool:
+        """End the evidence of an outage at the user's request, and return whether there was any to end."""
+        return await self._readers.retry()
 
     async def check_ensemble(self, snapshot: ClusterSnapshot) -> None:
         """Dial the discovered ensemble for `status`, which may have needed no configs."""

@@ -157,6 +157,10 @@ class LiveCluster(Generic[Maker]):
         """Read the topic configs again at the user's request, and return a message that says what happens."""
         return None if self.poll.config_source is None else self.poll.config_source.read_from_broker()
 
+    async def retry_zookeeper(self) -> bool:
+        """End the evidence of a ZooKeeper outage at the user's request, and return whether there was any to end."""
+        return self.poll.config_source is not None and await self.poll.config_source.retry()
+
     def _known_size(self, topic: str) -> int | None:
         """Return the topic's size in bytes from the latest snapshot, or None if it is unknown or stale."""
         snapshot = self.pictures.snapshot()

@@ -234,6 +234,7 @@ class PollSource:
     def _add_config_source(self, readers: ConfigReaders) -> None:
         """Follow the pool's source of ZooKeeper-mode topic configs."""
         self.zookeeper_witness.policy = readers.policy
+        self.zookeeper_witness.is_route_lost = readers.is_given_route_lost
         self.config_source = ConfigSourcePoller(self.state, readers, self.settings, self.topics)
         if self.state.scope.follows_changes and self.state.scope.has_health:
             self._pollers.append(self.config_source)

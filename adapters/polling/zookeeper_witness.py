@@ -68,6 +68,8 @@ class ZooKeeperWitnessPoller(Poller):
         self._chosen: int | None = None
         self.policy = BlockingPolicy()
         self.has_stopped: Callable[[], Awaitable[bool]] | None = None
+        self.is_route_lost: Callable[[], bool] = lambda: False
+        """Whether the failing `-z` address has worked before, which is evidence of an outage."""
         self._pool: BrokerPool | None = None
         self._was_needed = False
         self._retry_at: dict[int, float] = {}
@@ -127,7 +129,7 @@ class ZooKeeperWitnessPoller(Poller):
             return None
         if self.reports_no_quorum is not None and await self.reports_no_quorum():
             return False
-        if not self.policy.allows():
+        if (self.is_route_lost() and not self.policy.is_overridden) or not self.policy.allows():
             self._has_held_back = True
             return False if self.has_stopped is not None and await self.has_stopped() else None
         if not names:

@@ -114,6 +114,8 @@ class ZooKeeperSource:
         """Set when the whole cluster state must be reported again."""
         self._has_read = False
         """Whether any data has been reported that could become stale."""
+        self.loads = 0
+        """The number of times that a follower has read its whole part."""
         self.has_read_members = False
         """Whether the brokers, the controller and the cluster mode have been read once, or access was denied."""
 
@@ -386,6 +388,7 @@ class ZooKeeperSource:
         Once no part is stale, clear the faults, and report a gap if the session had expired.
         """
         self._has_read = True
+        self.loads += 1
         self.has_read_members = self.has_read_members or part == "members"
         self._must_reread.discard(part)
         if self._report is None or self._must_reread:

@@ -64,7 +64,7 @@ def run(state: dict[str, str], *words: str) -> subprocess.CompletedProcess[str]:
 
 
 @pytest.mark.parametrize("has_zookeeper_address", [True, False], ids=["with-z", "without-z"])
-def test_polling_during_a_zookeeper_outage_blocks_at_most_one_request_handler_per_broker(
+def test_polling_during_a_zookeeper_outage_blocks_no_request_handler(
     sandbox: Sandbox,
     tmp_path: Path,
     has_zookeeper_address: bool,
@@ -75,7 +75,7 @@ def test_polling_during_a_zookeeper_outage_blocks_at_most_one_request_handler_pe
         address += ["-z", str(sandbox.zookeeper)]
     state = {"XDG_STATE_HOME": str(tmp_path / "state")}  # the same as the watcher's
     read_configs = ("config", "get", "--topic", TOPIC, *address)
-    most_seen = runs = 0
+    runs = 0
     with WatchProcess(tmp_path, *address), Terminal(ktui(*address), env=state) as console:
         console.wait_for("2/2 brokers", SERVER_PATIENCE_S)
         assert run(state, *read_configs).returncode == 0
@@ -86,19 +86,19 @@ def test_polling_during_a_zookeeper_outage_blocks_at_most_one_request_handler_pe
             assert run(state, "broker", "may-stop", "1", *address).returncode != 0
             runs += 1
             blocked = [BrokerProbe(sandbox, each).blocked_handlers(of=2) for each in BROKERS]
-            assert max(blocked) <= 1, f"after {runs} runs of may-stop"
-            most_seen = max(most_seen, *blocked)
+            assert max(blocked) == 0, f"after {runs} runs of may-stop"
             assert_brokers_serve(sandbox)
         record_property("may-stop runs", runs)
-        record_property("most blocked handlers", most_seen)
-        assert has_zookeeper_address or most_seen == 0
-        for _ in BROKERS:  # Each process asks only one broker, so the other may still be free.
-            run(state, *read_configs)
-        withheld = run(state, *read_configs)
-        blocked = [BrokerProbe(sandbox, each).blocked_handlers(of=2) for each in BROKERS]
-        assert has_zookeeper_address or max(blocked) == 1, "the thread dumps must show a blocked handler"
-        assert withheld.returncode == 2
-        assert "DescribeConfigs not sent: ZooKeeper" in withheld.stderr
+        for words in (read_configs, ("topic", "create", "new", *address), ("quota", "list", *address)):
+            withheld = run(state, *words)
+            assert (withheld.returncode, "not sent: ZooKeeper" in withheld.stderr) == (2, True), (
+                withheld.stderr
+            )
+        assert [BrokerProbe(sandbox, each).blocked_handlers(of=2) for each in BROKERS] == [0, 0]
+        if not has_zookeeper_address:
+            run(state, *read_configs, "--configs-from-brokers", "--timeout", "2")
+            blocked = [BrokerProbe(sandbox, each).blocked_handlers(of=2) for each in BROKERS]
+            assert max(blocked) == 1, "the thread dumps must show a blocked handler"
         assert console.poll() is None
 
         sandbox.inject_fault(FaultAction.RESTART, "zookeeper-1")

@@ -124,6 +124,8 @@ def test_every_route_reaches_the_verdicts_of_a_release_that_always_asked_a_broke
         first = site.run(tmp_path / route / "cron", "status", "--strict", "--json")
         is_complete = "readable" in route or not site.is_strict
         assert (first.returncode, json.loads(first.stdout)["complete"]) == (0, is_complete), route
+        if route.endswith("refused"):
+            assert site.run(tmp_path / route / "cron", "doctor", "--retry-zookeeper").returncode == 0
         age_files(tmp_path / route, hours=24)
 
     for topic, blocked in (("healthy", 0), ("short", 1)):

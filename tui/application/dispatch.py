@@ -481,9 +481,18 @@ class CommandDispatcher:
     def _retry_zookeeper(self) -> None:
         """Allow the requests that the ZooKeeper guard withheld to be sent again, then refresh."""
         from ktui.adapters.client.connections.blocking.guard import allow_retry
+        from ktui.adapters.client.connections.blocking.policy import OUTAGE_ENDED
 
-        self._host.remark(allow_retry(self._host.state.snapshot.cluster_id))
-        self._host.state.refresh()
+        state = self._host.state
+
+        async def end_outage() -> None:
+            if await run_on_feed(state.feed, lambda cluster: cluster.retry_zookeeper()):
+                self._host.remark(OUTAGE_ENDED)
+                state.refresh()
+
+        self._host.remark(allow_retry(state.snapshot.cluster_id))
+        state.refresh()
+        self._host.pages.view.run_worker(end_outage(), exit_on_error=False)
 
     def _change_pace(self, factor: float) -> None:
         """Scale the replay speed, the view's own rate or the refresh interval. A factor above 1 slows it down."""

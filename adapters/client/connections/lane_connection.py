@@ -342,7 +342,7 @@ class LaneConnection:
         deadline = asyncio.get_running_loop().time() + timeout_s + self._network.allowance_s(self._address)
         try:
             return await self._guard.admit(
-                connection, request, deadline, has_alternatives=call.has_alternatives
+                connection, request, deadline, lane=self._lane, has_alternatives=call.has_alternatives
             )
         except RequestWithheldError:
             raise

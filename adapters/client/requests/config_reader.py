@@ -3,15 +3,16 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from contextvars import ContextVar
 from typing import Final, Protocol, TypeAlias, TypeVar, cast
 
 from ktui.adapters.client.connections.blocking.classify import is_zookeeper_broker
+from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.link import Link
-from ktui.adapters.client.connections.pool import AnyLink, NodeLink
+from ktui.adapters.client.connections.pool import AnyLink, BrokerPool, NodeLink
 from ktui.adapters.client.requests.config_values import ConfigValue
-from ktui.adapters.common.errors import RequestError
+from ktui.adapters.common.errors import AdapterError, RequestError
 
 T = TypeVar("T")
 Configs: TypeAlias = Mapping[str, ConfigValue]
@@ -34,8 +35,14 @@ class ConfigReader(Protocol):
     async def blocking_link(self, link: Link) -> Link:
         """Return the link to use instead of `link` for a blocking read."""
 
+    async def check_before_request(self, link: Link) -> None:
+        """Look for evidence of an outage before any blocking request. Raises AdapterError if `link` fails."""
+
     async def outage_reason(self, link: Link) -> str | None:
         """Return the evidence that a discovered ensemble is gone, or None if there is none or the user insists."""
+
+    async def suspected_outage(self, link: Link) -> str | None:
+        """Return any sign of an outage, even one that is too weak to withhold requests, or None if there is none."""
 
     async def registered_brokers(self, link: Link) -> frozenset[int] | None:
         """Return the brokers that ZooKeeper lists now, or None if it is not readable."""
@@ -56,6 +63,14 @@ async def blocking_link(link: Link) -> Link:
     """Return the link for a read that a ZooKeeper-mode broker serves from ZooKeeper."""
     reader = await config_reader_for(link)
     return link if reader is None else await reader.blocking_link(link)
+
+
+async def check_outage(pool: BrokerPool, timeout_s: float, busy_lane: Lane) -> None:
+    """Have the pool's reader look for an outage. The request that waits for the result occupies `busy_lane`."""
+    assert pool.config_reader is not None
+    link = pool.bootstrap_link(Lane.PROBE if busy_lane is Lane.READ else Lane.READ, timeout_s=timeout_s)
+    with suppress(AdapterError):  # A broker that fails is no evidence about ZooKeeper.
+        await cast(ConfigReader, pool.config_reader()).check_before_request(link)
 
 
 @contextmanager

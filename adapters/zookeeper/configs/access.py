@@ -9,7 +9,7 @@ from functools import partial
 from math import inf
 from typing import TYPE_CHECKING, Final, Protocol
 
-from ktui.adapters.client.connections.blocking.policy import Reach
+from ktui.adapters.client.connections.blocking.policy import Outage, Reach
 from ktui.adapters.common.concurrency import shielded
 from ktui.adapters.common.errors import AdapterError, ConnectError, ConnectStep
 from ktui.adapters.zookeeper.configs.discovery import CLOSED, find_server, probe_tls_ports
@@ -31,7 +31,6 @@ if TYPE_CHECKING:
 RESPONSE_TIMEOUT_S: Final = 4.0
 _CONNECT_S: Final = 1.0
 _LOCK_POLL_S: Final = 0.02
-_QUORUM_KNOWN_S: Final = 15.0
 _FRESH_S: Final = 5.0
 """For this long, a rejection shows that the servers are running. The batches of one read then share a dial."""
 _RETRY_S: Final = {
@@ -87,6 +86,28 @@ class SourceAccess:
         self._has_failed = True
 
 
+class GivenRoute:
+    """The route of the `-z` source. Its record tells an outage from an address that has never worked."""
+
+    def __init__(self, source: ZooKeeperSource, cluster_id: str | None, via: str) -> None:
+        self._source = source
+        self._route = RouteRecord(cluster_id, str(source.ensemble), via, is_given=True)
+        self._saved_loads = 0
+
+    def save(self) -> None:
+        """Record that the route works, if the source has read from it since the last call."""
+        if self._source.loads > self._saved_loads:
+            self._saved_loads = self._source.loads
+            self._route.update(None)
+
+    def record_failure(self, *, is_known_up: bool = False) -> bool:
+        """Record that the source fails, and return whether that is evidence of an outage."""
+        self.save()
+        error = None if self._source.session is None else self._source.session.failure
+        self._route.update(CLOSED if error is None else _session_failure(error), is_known_up=is_known_up)
+        return self._route.state is RouteState.LOST
+
+
 class DiscoveredAccess:
     """A session of its own, which is opened on demand and retried in the background."""
 
@@ -129,23 +150,23 @@ class DiscoveredAccess:
         return Reach.DOWN if self._has_had_session or self.has_no_quorum else Reach.DOUBTFUL
 
     @property
-    def has_no_quorum_now(self) -> bool:
-        """Whether a recent dial found no quorum. Only a read dials again, so an old result must not refuse a write."""
-        return self.has_no_quorum and time.monotonic() - self._attempted_at < _QUORUM_KNOWN_S
-
-    @property
     def has_no_quorum(self) -> bool:
         return self.failure is not None and self.failure.cause is Cause.NO_QUORUM
-
-    @property
-    def has_stopped(self) -> bool:
-        """Whether the ensemble is gone, and does not merely drop packets, as it would behind a new firewall."""
-        return self.is_gone and (self.failure is None or self.failure.cause is not Cause.BLOCKED)
 
     @property
     def is_gone(self) -> bool:
         """Whether the ensemble has no quorum, or was reachable and no longer responds."""
         return self.reach is Reach.DOWN or (self.failure is not None and self._route.state is RouteState.LOST)
+
+    @property
+    def outage(self) -> Outage | None:
+        """The evidence of an outage, or None if there is none."""
+        if not self.is_gone:
+            return None
+        if self.has_no_quorum:
+            return Outage("ZooKeeper has no quorum", has_no_quorum=True)
+        detail = "" if self.failure is None else f" ({self.failure.reason})"
+        return Outage(f"ZooKeeper at {self.ensemble} seems down{detail}")
 
     @property
     def is_checked(self) -> bool:
@@ -175,7 +196,7 @@ class DiscoveredAccess:
         """Dial if that is due. Wait only on a route that may work, and not again after a failure.
 
         No session reveals the death of an ensemble that rejects ktui, so that one is dialled before a broker's read.
-        So is one without a quorum, because an outdated result would refuse the read.
+        So is one that seems down, because an outdated result would refuse the read.
         """
         if self._session is not None:
             if self._session.state is SessionState.CONNECTED:
@@ -185,10 +206,12 @@ class DiscoveredAccess:
         retry_s = min(_RETRY_S[self.reach], _RETRY_S[Reach.DOUBTFUL] if self._has_had_session else inf)
         if self._route.state is RouteState.REJECTED and (precedes_read or self.failure is None):
             retry_s, always_waits = _FRESH_S, True
+        if precedes_read and self.is_gone:
+            retry_s, always_waits = _RETRY_S[Reach.DOWN], True
         is_due = self._expects_access or time.monotonic() - self._attempted_at >= retry_s
         if self._attempt is None or (self._attempt.done() and is_due and self._session is None):
             self._attempt = asyncio.create_task(self._dial(), name="discover ZooKeeper")
-        if self._expects_access or always_waits or (precedes_read and self.has_no_quorum):
+        if self._expects_access or always_waits:
             await shielded(self._attempt)
 
     async def discard(self, session: ZkSession) -> None:
@@ -196,16 +219,14 @@ class DiscoveredAccess:
             self._session = None
             await session.close()
 
-    async def on_read_by_broker(self) -> None:
-        """End the wait on a route that seems down, now that a broker has shown that ZooKeeper works."""
+    async def on_known_up(self) -> None:
+        """End the wait on a route that seems down, now that a broker or the user vouches for ZooKeeper."""
         route = self._route
         is_presumed = route.state is RouteState.READABLE and not route.is_saved
         while (route.state.seems_down or is_presumed) and self._session is None:
             # Only a new dial counts, because the broker may have responded at the end of an outage.
             if self._attempt is None or self._attempt.done():
-                self._attempt = asyncio.create_task(
-                    self._dial(has_broker_read=True), name="discover ZooKeeper"
-                )
+                self._attempt = asyncio.create_task(self._dial(is_known_up=True), name="discover ZooKeeper")
                 return await shielded(self._attempt)
             await shielded(self._attempt)
         return None
@@ -225,22 +246,22 @@ class DiscoveredAccess:
         if self._session is not None:
             await self.discard(self._session)
 
-    async def _dial(self, *, has_broker_read: bool = False) -> None:
+    async def _dial(self, *, is_known_up: bool = False) -> None:
         probe = partial(probe_tls_ports, was_reached=self._route.state.was_reached)
         find = probe if self._requires_tls else find_server
         found = await find(self.ensemble, self._config, _CONNECT_S + self._allowance_s())
         is_proven = self._route.state is RouteState.READABLE and self._route.is_saved
         if isinstance(found, DialFailure):
-            self._record(found, has_broker_read)
+            self._record(found, is_known_up)
         elif is_proven:
             is_enough = found[0].is_serving and not self._needs_session
-            self._record(None if is_enough else await self._open(found), has_broker_read, had_session=True)
+            self._record(None if is_enough else await self._open(found), is_known_up, had_session=True)
         elif self._route.state.lacks_access and not any(query.response for query in found):
-            self._record(CLOSED, has_broker_read)
+            self._record(CLOSED, is_known_up)
         else:
-            await self._open_in_turn(found, has_broker_read)
+            await self._open_in_turn(found, is_known_up)
 
-    async def _open_in_turn(self, servers: Sequence[SrvrQuery], has_broker_read: bool) -> None:
+    async def _open_in_turn(self, servers: Sequence[SrvrQuery], is_known_up: bool) -> None:
         """Open a session on a route that may reject it, unless that has just happened to any process."""
         lock, deadline = self._route.session_lock, time.monotonic() + RESPONSE_TIMEOUT_S
         while not (is_locked := lock.try_acquire()) and time.monotonic() < deadline:  # noqa: ASYNC110
@@ -248,7 +269,7 @@ class DiscoveredAccess:
         self._is_opening = True
         try:
             recent = self._route.recent_failed_session()
-            self._record(recent or await self._open(servers), has_broker_read, had_session=recent is None)
+            self._record(recent or await self._open(servers), is_known_up, had_session=recent is None)
         finally:
             self._is_opening = False
             if is_locked:
@@ -267,7 +288,7 @@ class DiscoveredAccess:
                 found = (await read_registrations(session)).cluster_id
             if found is None or found != self._cluster_id:
                 reason = f"it belongs to cluster {found}" if found else "its cluster ID is hidden or missing"
-                return DialFailure(Cause.BLOCKED, reason)
+                return DialFailure(Cause.UNUSABLE, reason)
             self._session, self._has_had_session = session, True
         except (AdapterError, TimeoutError) as error:
             return _session_failure(error) if any(query.response for query in servers) else CLOSED
@@ -276,10 +297,8 @@ class DiscoveredAccess:
                 await session.close()
         return None
 
-    def _record(
-        self, failure: DialFailure | None, has_broker_read: bool, *, had_session: bool = False
-    ) -> None:
-        self._route.update(failure, has_broker_read=has_broker_read)
+    def _record(self, failure: DialFailure | None, is_known_up: bool, *, had_session: bool = False) -> None:
+        self._route.update(failure, is_known_up=is_known_up)
         if failure is not None and had_session:
             self._route.save_failed_session(failure)
         self.failure, self._expects_access, self._attempted_at = failure, failure is None, time.monotonic()

@@ -68,7 +68,7 @@ async def find_server(
     if serving := [query for query in finished if query.is_serving]:
         return [random.choice(serving)]
     if any(query.requires_tls for query in finished):
-        return DialFailure(Cause.BLOCKED, _REQUIRES_TLS)
+        return DialFailure(Cause.UNUSABLE, _REQUIRES_TLS)
     has_no_quorum = any(query.has_no_quorum for query in finished)
     # Through a tunnel, a dead server looks like one that closes the connection.
     candidates = [

@@ -10,6 +10,7 @@ from functools import partial
 from math import inf
 from typing import TYPE_CHECKING, Final, TypeVar
 
+from ktui.adapters.client.connections.blocking.guard import unanswered_brokers
 from ktui.adapters.client.connections.blocking.policy import (
     PURPOSE,
     DeniedByPolicyError,
@@ -43,7 +44,7 @@ from ktui.adapters.zookeeper.configs.discovery import (
 )
 from ktui.adapters.zookeeper.configs.last_values import LastValues
 from ktui.adapters.zookeeper.configs.notifications import ChangeNotifications
-from ktui.adapters.zookeeper.configs.route import may_seem_down
+from ktui.adapters.zookeeper.configs.route import end_outage, may_seem_down
 from ktui.adapters.zookeeper.configs.stored import StoredDocument
 from ktui.adapters.zookeeper.configs.znodes import read_topic_configs
 from ktui.adapters.zookeeper.connection.ensemble import parse_ensemble
@@ -59,6 +60,8 @@ T = TypeVar("T")
 _SEARCH_RETRY_S: Final = 15.0
 _REDISCOVERY_S: Final = 15.0
 _HIDDEN_RETRY_S: Final = 600.0
+_CHECKED_S: Final = 2.0
+"""The requests of one step share a check of the ensemble."""
 
 
 class _NotReadError(RequestError):
@@ -91,14 +94,14 @@ class TopicConfigReader:
         """The configs of a topic without overrides, as last read. They are empty if the brokers do not report them."""
         self._notifications = ChangeNotifications()
         self._next_search_at = self._located_at = -inf
+        self._checked_at = -inf
         self._hidden_at = -inf
         """When a ZooKeeper ACL last hid a topic's configs."""
         self.last_values: LastValues | None = None
         self.outdated_before = -inf
         """The time before which a last value is read again, if the policy allows."""
         self._policy.reach = lambda: self.reach
-        self._policy.has_no_quorum = lambda: self.discovered is not None and self.discovered.has_no_quorum_now
-        self._policy.has_stopped = lambda: self.discovered is not None and self.discovered.has_stopped
+        self._policy.outage = lambda: None if self.discovered is None else self.discovered.outage
         if self._policy.role is Role.CONSOLE and not self._policy.is_overridden:
             self.last_values = LastValues(StoredDocument(cluster_id, "configs"), topic_ids)
 
@@ -170,11 +173,29 @@ class TopicConfigReader:
 
     async def outage_reason(self, link: Link) -> str | None:
         await self._check_before_read(link)
-        if self._policy.is_exempt or (access := self.discovered) is None or not access.is_gone:
-            return None
-        return f"ZooKeeper at {access.ensemble} seems down" + (
-            f": {access.failure.reason}" if access.failure else ""
-        )
+        outage = self._policy.outage()
+        return None if outage is None or self._policy.is_overridden else outage.reason
+
+    async def suspected_outage(self, link: Link) -> str | None:
+        if (reason := await self.outage_reason(link)) is not None:
+            return reason
+        if self._target.zookeeper is not None and await self.connect(link) is None:
+            return "ZooKeeper is not responding"
+        waiting_since = min((each.request.sent_at for each in self._pool.guard.pending_reads), default=inf)
+        is_stuck = time.time() - waiting_since >= _CHECKED_S or unanswered_brokers(self._cluster_id)
+        return "ZooKeeper may be down" if is_stuck else None
+
+    async def check_before_request(self, link: Link) -> None:
+        if self.is_ensemble_gone or time.monotonic() - self._checked_at >= _CHECKED_S:
+            await self._check_before_read(link)
+
+    async def retry(self) -> bool:
+        """End the evidence of an outage at the user's request, and return whether there was any to end."""
+        was_gone = self.is_ensemble_gone
+        has_ended = end_outage(self._cluster_id)
+        if self.discovered is not None:
+            await self.discovered.on_known_up()
+        return (was_gone or has_ended) and not self.is_ensemble_gone
 
     async def registered_brokers(self, link: Link) -> frozenset[int] | None:
         ids = await self._with_session(link, lambda session: self._with_timeout(session.children(BROKER_IDS)))
@@ -241,15 +262,19 @@ class TopicConfigReader:
         is_wanted = not policy.is_restricted or policy.allows()
         if is_wanted and not (policy.is_overridden or self._target.zookeeper):
             await self._locate(link)
+            is_due = not policy.is_restricted and time.monotonic() - self._checked_at >= _CHECKED_S
+            if is_due and self.reach is Reach.READABLE:
+                await self.registered_brokers(link)  # As in `blocking_link`, the session may hang.
             if self.discovered is not None:
                 await self.discovered.check(precedes_read=True)
+            self._checked_at = time.monotonic()
 
     async def _on_read_by_broker(self, link: Link) -> None:
         if self._access is None and self.defaults is None and may_seem_down(self._cluster_id):
             with suppress(AdapterError):
                 await self._locate(link)
         if self.discovered is not None:
-            await self.discovered.on_read_by_broker()
+            await self.discovered.on_known_up()
 
     async def _read_znodes(self, link: Link, names: Sequence[str]) -> ConfigsByTopic | None:
         if self._is_disabled:

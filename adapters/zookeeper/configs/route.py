@@ -7,7 +7,6 @@ from enum import StrEnum
 from math import inf
 from typing import Final, NamedTuple
 
-from ktui.adapters.client.connections.blocking.policy import OUTAGE_WAIT_HOURS
 from ktui.adapters.zookeeper.configs.stored import StoredDocument, digest
 
 NO_ACCESS_RETRY_S: Final = 600.0
@@ -19,7 +18,9 @@ class Cause(StrEnum):
     """The way in which a dial failed. The values are stored."""
 
     BLOCKED = "blocked"
-    """Dropped packets, a silent tunnel, an unknown name, TLS or another cluster's ensemble."""
+    """Dropped packets, a silent tunnel or an unknown name."""
+    UNUSABLE = "unusable"
+    """A server responds, but only with TLS, or not for this cluster."""
     REFUSED = "refused"
     HUNG = "hung"
     NO_QUORUM = "no-quorum"
@@ -39,7 +40,7 @@ class RouteState(StrEnum):
     UNKNOWN = "unknown"
     READABLE = "readable"
     LOST = "lost"
-    """The route was readable or rejected, and now fails."""
+    """The route was readable or rejected, and now fails, or a server has reported a lost quorum. It never expires."""
     FAILING = "failing"
     """The route has never worked, and fails as it would in an outage."""
     NO_ACCESS = "no-access"
@@ -59,16 +60,26 @@ class RouteState(StrEnum):
         return self in (RouteState.NO_ACCESS, RouteState.REJECTED)
 
 
-def state_after(state: RouteState, cause: Cause, *, age_s: float, has_broker_read: bool) -> RouteState:
-    """Return the state after a failed dial. `has_broker_read` says that a broker has just read from ZooKeeper."""
+def state_after(state: RouteState, cause: Cause, *, is_known_up: bool) -> RouteState:
+    """Return the state after a failed dial. `is_known_up` says that a broker or the user vouches for ZooKeeper."""
     if cause is Cause.AUTHENTICATION:
         return RouteState.REJECTED
-    if cause is not Cause.NO_QUORUM:
-        has_expired = state.seems_down and cause is not Cause.HUNG and age_s >= OUTAGE_WAIT_HOURS * 3600
-        is_firewalled = cause is Cause.BLOCKED and state in (RouteState.UNKNOWN, RouteState.REJECTED)
-        if has_broker_read or has_expired or is_firewalled or state is RouteState.NO_ACCESS:
-            return RouteState.NO_ACCESS
+    if cause is Cause.NO_QUORUM:
+        return RouteState.LOST
+    is_firewalled = cause is Cause.BLOCKED and state in (RouteState.UNKNOWN, RouteState.REJECTED)
+    if is_known_up or is_firewalled or cause is Cause.UNUSABLE or state is RouteState.NO_ACCESS:
+        return RouteState.NO_ACCESS
     return RouteState.LOST if state.was_reached else RouteState.FAILING
+
+
+def end_outage(cluster_id: str | None) -> bool:
+    """Record that the cluster's failing routes are only closed to ktui, and return whether there were any."""
+    failing = [
+        each for each in StoredDocument.matching(cluster_id, "route-*") if _saved_state(each).seems_down
+    ]
+    for record in failing:
+        record.save(state=RouteState.NO_ACCESS)
+    return bool(failing)
 
 
 def may_seem_down(cluster_id: str | None) -> bool:
@@ -79,7 +90,7 @@ def may_seem_down(cluster_id: str | None) -> bool:
 
 
 class RouteRecord:
-    """The state of one route, which all processes with this state directory share. Its file's time dates it."""
+    """The state of one route, which all processes with this state directory share."""
 
     def __init__(
         self, cluster_id: str | None, ensemble: str, via: str, *, is_given: bool, requires_tls: bool = False
@@ -101,19 +112,15 @@ class RouteRecord:
     def is_saved(self) -> bool:
         return self._saved is not RouteState.UNKNOWN
 
-    def update(self, failure: DialFailure | None, *, has_broker_read: bool = False) -> None:
+    def update(self, failure: DialFailure | None, *, is_known_up: bool = False) -> None:
         """Record the result of a dial."""
         if (saved := _saved_state(self._record)) not in (self._saved, RouteState.UNKNOWN):
             self.state = saved  # Another process has learned something.
-        age_s = self._record.age_s() if saved is self.state else None
         if failure is None:
             self.state = RouteState.READABLE
         else:
-            self.state = state_after(
-                self.state, failure.cause, age_s=age_s or 0, has_broker_read=has_broker_read
-            )
-        restarts_wait = failure is not None and failure.cause in (Cause.HUNG, Cause.NO_QUORUM)
-        if self.state is not saved or age_s is None or restarts_wait:
+            self.state = state_after(self.state, failure.cause, is_known_up=is_known_up)
+        if self.state is not saved:
             self._record.save(state=self.state)
         self._saved = _saved_state(self._record)
 

@@ -130,6 +130,18 @@ async def test_guard_gets_registrations_from_a_broker_only_while_it_reads_from_z
     assert (fetch.call_count, listing.call_count) == (probes, 1)
 
 
+@pytest.mark.parametrize("role", [Role.COMMAND, Role.WATCH])
+async def test_no_broker_is_asked_if_the_failing_address_has_worked_before(role: Role) -> None:
+    polled, _ = state(Mode.ZOOKEEPER, zookeeper="z:2181")
+    pool = polled.pool = Mock()
+    poller = ZooKeeperWitnessPoller(polled, lambda: kraft([topic("orders", 1)]))
+    poller.policy.role = role
+    poller.is_route_lost = lambda: True
+
+    assert await poller.is_zookeeper_working() is None
+    assert pool.mock_calls == []
+
+
 def test_result_is_not_printed_as_a_failed_read(capsys: pytest.CaptureFixture[str]) -> None:
     print_read_failures([ReadFailure(ZOOKEEPER_ROUTE, "this machine", "blocked", NOW)])
 

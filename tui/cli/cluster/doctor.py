@@ -58,7 +58,7 @@ class _DoctorCommand(CliCommand):
 @click.option(
     "--retry-zookeeper",
     is_flag=True,
-    help="Resume requests that need ZooKeeper, which are suspended after a timeout. Use this option only when "
+    help="Resume requests that need ZooKeeper, which are withheld while it seems down. Use this option only when "
     "ZooKeeper is up. Otherwise, each retry can block another thread on every broker.",
 )
 @connection_options
@@ -115,7 +115,9 @@ async def _check_cluster(target: ConnectionConfig, emit: LinePrinter, *, retry_z
                 emit(f"  {'':<10} hint: {zookeeper_advice(error)}")
             if not target.bootstrap_servers:
                 return ExitCode.NO_CONNECTION
-            return max(ExitCode.NO_CONNECTION, await _check_brokers(target, emit, retry_zookeeper=False))
+            return max(
+                ExitCode.NO_CONNECTION, await _check_brokers(target, emit, retry_zookeeper=retry_zookeeper)
+            )
     if target.bootstrap_controllers and not target.bootstrap_servers:
         emit("  controller not checked: a controller address alone is not enough. Add -b HOST:PORT.")
         return ExitCode.NO_CONNECTION
@@ -187,11 +189,16 @@ async def _check_brokers(
         if isinstance(finding, ClusterPermissionsCheck) and finding.cluster_id is not None:
             for profile in recognize(with_known_profiles(target), finding.cluster_id):
                 emit(f"  {'profile':<10} {profile.notice}")
-            _report_withheld(finding.cluster_id, emit, retry=retry_zookeeper)
+            has_zookeeper_failed = target.zookeeper is not None and cluster_id is None
+            _report_withheld(finding.cluster_id, emit, retry=retry_zookeeper and not has_zookeeper_failed)
+            if retry_zookeeper and target.zookeeper is not None:  # Otherwise, the discovery below ends it.
+                _end_outage(finding.cluster_id, emit)
     for line in mapping_lines(target, findings):
         emit(line)
     return (
-        await check_topics(target, emit) if all(each.is_ok for each in findings) else ExitCode.NO_CONNECTION
+        await check_topics(target, emit, retry_zookeeper=retry_zookeeper)
+        if all(each.is_ok for each in findings)
+        else ExitCode.NO_CONNECTION
     )
 
 
@@ -212,6 +219,14 @@ def _report_withheld(cluster_id: str, emit: LinePrinter, *, retry: bool) -> None
             f"  {'withheld':<10} no response from {format_brokers(brokers)} to a request that needs ZooKeeper"
         )
         emit(f"  {'':<10} hint: when ZooKeeper is up, run this command with --retry-zookeeper")
+
+
+def _end_outage(cluster_id: str, emit: LinePrinter) -> None:
+    from ktui.adapters.client.connections.blocking.policy import OUTAGE_ENDED
+    from ktui.adapters.zookeeper.configs.route import end_outage
+
+    if end_outage(cluster_id):
+        emit(f"  {'retry':<10} {OUTAGE_ENDED}")
 
 
 def _redacted_config() -> str:

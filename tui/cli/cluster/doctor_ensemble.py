@@ -2,13 +2,16 @@
 
 from __future__ import annotations
 
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
-from ktui.adapters.client.connections.blocking.policy import Reach, how_to_end_wait
+from ktui.adapters.client.connections.blocking.policy import OUTAGE_ENDED, Reach, how_to_end_wait
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.live.config_readers import ConfigReaders
+
+if TYPE_CHECKING:
+    from ktui.adapters.zookeeper.configs.reader import TopicConfigReader
 
 _LABEL: Final = "  zookeeper "
 _INDENT: Final = " " * len(_LABEL)
@@ -17,7 +20,9 @@ _NO_ACCESS_HINT: Final = (
 )
 
 
-async def discovered_ensemble_lines(pool: BrokerPool, target: ConnectionConfig) -> list[str]:
+async def discovered_ensemble_lines(
+    pool: BrokerPool, target: ConnectionConfig, *, retry: bool = False
+) -> list[str]:
     """Dial the ensemble that the brokers name, and describe the result. With KRaft or `-z`, there are no lines."""
     if target.zookeeper is not None:
         return []
@@ -27,6 +32,11 @@ async def discovered_ensemble_lines(pool: BrokerPool, target: ConnectionConfig) 
             return []
     except AdapterError as error:
         return [] if readers.current is None else [f"{_LABEL} not checked: {error}"]
+    has_ended = retry and await readers.retry()
+    return [*([f"  {'retry':<10} {OUTAGE_ENDED}"] if has_ended else []), *_describe(reader)]
+
+
+def _describe(reader: TopicConfigReader) -> list[str]:
     if (access := reader.discovered) is None:
         return [f"{_LABEL} no access: {reader.undiscovered_reason}", _NO_ACCESS_HINT]
     start = f"{_LABEL} {access.ensemble}"

@@ -28,7 +28,9 @@ from ktui.tui.text.sanitise import safe
 from ktui.widgets.text.cells import Tone
 
 
-async def check_topics(target: ConnectionConfig, tell: Callable[[str], None]) -> ExitCode:
+async def check_topics(
+    target: ConnectionConfig, tell: Callable[[str], None], *, retry_zookeeper: bool = False
+) -> ExitCode:
     """Check internal topics, the profile's topic patterns and the source of topic configs, and report to `tell`.
 
     Returns UNHEALTHY if consumer groups cannot work.
@@ -53,7 +55,7 @@ async def check_topics(target: ConnectionConfig, tell: Callable[[str], None]) ->
                     tell(line)
             except AdapterError as error:
                 tell(f"  patterns   the number of matching topics is unknown: {safe(str(error))}")
-        for line in await discovered_ensemble_lines(pool, target):
+        for line in await discovered_ensemble_lines(pool, target, retry=retry_zookeeper):
             tell(safe(line))
     finally:
         await pool.close()

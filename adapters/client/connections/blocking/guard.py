@@ -26,6 +26,7 @@ from ktui.adapters.client.connections.blocking.policy import BlockingPolicy
 from ktui.adapters.client.connections.blocking.slots import DRAIN_S, ClusterSlots, Slot, UnansweredRequest
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.connection import Connection
+from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.request_frames import RawRequest
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import (
@@ -108,7 +109,13 @@ class BlockingGuard:
         self.policy, self.pending_reads = other.policy, other.pending_reads
 
     async def admit(
-        self, connection: Connection, request: RawRequest, deadline: float, *, has_alternatives: bool
+        self,
+        connection: Connection,
+        request: RawRequest,
+        deadline: float,
+        *,
+        lane: Lane,
+        has_alternatives: bool,
     ) -> Permit | None:
         """Wait for the broker's slot, or return None at once if the request cannot block.
 
@@ -117,7 +124,7 @@ class BlockingGuard:
         """
         if not may_block(connection.versions, request):
             return None
-        admission = _Admission(connection, request, deadline, self)
+        admission = _Admission(connection, request, deadline, self, lane)
         permit = await admission.run(has_alternatives=has_alternatives)
         if permit is not None and self._is_closed:  # nobody would wait for the response
             permit.slot.write(None)
@@ -192,17 +199,17 @@ class _Admission:
     """The checks and the wait for a free slot that precede one blocking request."""
 
     def __init__(
-        self, connection: Connection, request: RawRequest, deadline: float, guard: BlockingGuard
+        self, connection: Connection, request: RawRequest, deadline: float, guard: BlockingGuard, lane: Lane
     ) -> None:
         self._connection = connection
         self._deadline = deadline
         self._guard = guard
+        self._lane = lane
         self._read_registrations = guard.read_registrations
         self._loop = asyncio.get_running_loop()
         self._api = ApiKey(request.api_key).title
         self._not_sent = f"{self._api} not sent"
         self._topic = topic_created_by(request)
-        self._starts_producer = request.api_key == ApiKey.INIT_PRODUCER_ID
 
     async def run(self, *, has_alternatives: bool) -> Permit | None:
         """Wait for the broker's slot and return a permit, or None if the request turns out not to block.
@@ -210,13 +217,13 @@ class _Admission:
         Raises RequestWithheldError if the request must not be sent.
         """
         if self._topic is None:
-            self._check_policy()
+            await self._check_policy()
         view = await self._query_broker(partial(fetch_view, topic=self._topic))
         if view.has_topic:
             return None
         # Most users may not describe the internal topics, which nearly always exist.
-        if not view.hides_topic:
-            self._check_policy()
+        if self._topic is not None and not view.hides_topic:
+            await self._check_policy()
         if view.broker is None and has_alternatives:
             raise self._withheld_error("the broker at this address is unknown", is_temporary=True)
         slots = ClusterSlots(view.cluster_id)
@@ -233,10 +240,15 @@ class _Admission:
         finally:
             queue.release()
 
-    def _check_policy(self) -> None:
+    async def _check_policy(self) -> None:
         policy = self._guard.policy
-        # Producing is the one change that usually works without a quorum: the broker has spare producer IDs.
-        if not (policy.allows() or (policy.is_exempt and self._starts_producer)):
+        if policy.check_outage is not None:
+            started = self._loop.time()
+            await policy.check_outage(self._lane)
+            self._deadline += (
+                self._loop.time() - started
+            )  # Waiting for a firewall must not time the request out.
+        if not policy.allows():
             raise policy.denial(self._api)
 
     def _blockers(self, view: BrokerView) -> tuple[int | None, ...]:

@@ -1,33 +1,29 @@
 """Decides who may send a blocking request.
 
 The slots limit one user, but a broker pays for all of them. What a whole team runs at once, consoles and `status`,
-therefore sends nothing unless a rule here allows it.
+therefore sends nothing unless a rule here allows it. While there is evidence of an outage, nobody sends anything.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator
+from collections.abc import Awaitable, Callable, Iterator
 from contextlib import contextmanager
 from contextvars import ContextVar
 from enum import Enum, auto
-from typing import Final
+from typing import Final, NamedTuple
 
 from ktui.adapters.client.connections.blocking.persistence import has_persistent_state
+from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.common.errors import FailureKind, RequestWithheldError
 from ktui.adapters.common.suggestions import suggest
 
 OVERRIDE: Final = "--configs-from-brokers"
-OUTAGE_WAIT_HOURS: Final = 12
-"""A route that has failed for this long is taken to be closed, because no outage is left alone for so long."""
+OUTAGE_ENDED: Final = "ktui no longer assumes that ZooKeeper is down."
 
 
 def how_to_end_wait() -> str:
     """Return the advice for a route that seems down."""
-    command = suggest("config", "get", "--topic", "TOPIC")
-    return (
-        f"Unless ZooKeeper hangs, ktui stops assuming an outage after {OUTAGE_WAIT_HOURS} hours. "
-        f"If ZooKeeper is up, run this once for any topic: {command}"
-    )
+    return f"If you know that ZooKeeper is up, run: {suggest('doctor', '--retry-zookeeper')}"
 
 
 class Role(Enum):
@@ -50,6 +46,13 @@ class Reach(Enum):
     """Discovery has not run yet, or failed as it would in an outage. In Docker, that is normal."""
     OUT_OF_REACH = auto()
     """ktui has no access, so an outage would go unnoticed."""
+
+
+class Outage(NamedTuple):
+    """The evidence that ZooKeeper is down."""
+
+    reason: str
+    has_no_quorum: bool = False
 
 
 class Purpose(Enum):
@@ -92,16 +95,16 @@ class BlockingPolicy:
         self.role = Role.COMMAND
         self.is_overridden = False
         self.reach: Callable[[], Reach] = lambda: Reach.DOUBTFUL
-        self.has_no_quorum: Callable[[], bool] = lambda: False
-        """Whether a discovered ensemble reports that it has no quorum."""
-        self.has_stopped: Callable[[], bool] = lambda: False
-        """Whether a discovered ensemble is gone, and dropped packets do not explain it."""
+        self.outage: Callable[[], Outage | None] = lambda: None
+        """The evidence that a discovered ensemble is down: it has no quorum, or was reachable and now fails."""
+        self.check_outage: Callable[[Lane], Awaitable[None]] | None = None
+        """Brings `outage` up to date, without using the lane on which the caller is about to send."""
         self.pass_allowed_in: tuple[Reach, ...] = ()
         """The situations in which a console's current pass over the topic configs may use a broker."""
 
     @property
     def is_exempt(self) -> bool:
-        """Whether the current task's requests go to a broker even if ZooKeeper is readable or seems down."""
+        """Whether the current task's requests go to a broker even if ZooKeeper is readable."""
         return self.is_overridden or PURPOSE.get() is Purpose.ESSENTIAL
 
     @property
@@ -111,11 +114,13 @@ class BlockingPolicy:
 
     def allows(self) -> bool:
         """Return whether the current task may send a blocking request."""
+        if self.outage() is not None:
+            return self.is_overridden
         if not self.is_restricted:
-            return self.is_overridden or not self.has_no_quorum()
+            return True
         reach = self.reach()
         if self.role is Role.WATCH:
-            return reach is not Reach.READABLE and not self.has_stopped()
+            return reach is not Reach.READABLE
         if self.role is Role.STATUS:
             # A new container does not know of the threads that its predecessors have left blocked.
             return reach is Reach.OUT_OF_REACH and has_persistent_state()
@@ -130,12 +135,9 @@ class BlockingPolicy:
 
     def explain(self) -> str:
         reach = self.reach()
+        if (outage := self.outage()) is not None:
+            return self._explain_outage(outage)
         if self.role is not Role.CONSOLE or self.is_exempt:
-            if self.has_no_quorum():
-                return (
-                    "ZooKeeper has no quorum, and the request would block a broker thread. "
-                    f"To send it anyway, use {OVERRIDE}"
-                )
             if reach is Reach.DOUBTFUL:
                 return (
                     f"ZooKeeper seems down, and the request would block a broker thread. {how_to_end_wait()}"
@@ -154,3 +156,14 @@ class BlockingPolicy:
         if reach is Reach.DOWN:
             return "ZooKeeper is down or unreachable"
         return "if ZooKeeper is up, press ctrl+g to ask a broker"
+
+    def _explain_outage(self, outage: Outage) -> str:
+        if outage.has_no_quorum:  # A retry would only find the same.
+            advice = f"To send it anyway, use {OVERRIDE}"
+        elif self.role is Role.CONSOLE:
+            advice = "If you know that ZooKeeper is up, use :retry-zookeeper"
+        else:
+            advice = how_to_end_wait()
+        if self.role is Role.CONSOLE and not self.is_exempt:
+            return "ZooKeeper is down or unreachable" + ("" if outage.has_no_quorum else f". {advice}")
+        return f"{outage.reason}, and the request would block a broker thread. {advice}"

@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 import struct
-from contextlib import asynccontextmanager
+from contextlib import asynccontextmanager, suppress
 
 from ktui.adapters.client.connections.blocking.policy import (
+    DeniedByPolicyError,
     Purpose,
     Role,
     sending_as,
@@ -13,9 +14,11 @@ from ktui.adapters.client.connections.blocking.policy import (
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.lanes import lane_for
 from ktui.adapters.client.requests.topic_settings import fetch_topic_settings
 from ktui.adapters.live.broker_lookup import create_broker_lookup
 from ktui.adapters.zookeeper.connection import attempts, srvr
+from ktui.tui.cli.cluster.doctor_ensemble import discovered_ensemble_lines
 from tests.adapters.client.connections.blocking.zookeeper_brokers import text
 from tests.support.patience import PROCESS_PATIENCE_S
 
@@ -56,6 +59,10 @@ class Lab:
         async with self.process(role, **options) as lookup:
             return await min_isr(lookup)
 
+    async def doctor(self, **options):
+        async with self.process(Role.COMMAND) as lookup:
+            return "\n".join(await discovered_ensemble_lines(lookup.pool, lookup.target, **options))
+
     async def request(self):
         """Read as a console's form does."""
         with sending_as(Purpose.REQUESTED):
@@ -66,6 +73,15 @@ async def min_isr(lookup):
     link = lookup.pool.bootstrap_link(Lane.BULK, timeout_s=PROCESS_PATIENCE_S)
     settings, errors = await fetch_topic_settings(link, ["orders"], [MIN_ISR])
     return settings["orders"].min_isr if settings else errors["orders"].kind
+
+
+async def is_sent(lab, lookup, api):
+    """Send a request with an arbitrary body, and return whether it has reached a broker."""
+    before = lab.cluster.count(api)
+    link = lookup.pool.bootstrap_link(lane_for(api), timeout_s=PROCESS_PATIENCE_S)
+    with suppress(DeniedByPolicyError):
+        await link.request(api, 0, text("orders"), is_flexible=False)
+    return lab.cluster.count(api) > before
 
 
 def inject(fault, lab, monkeypatch):

@@ -102,7 +102,7 @@ async def test_stop_probe_asks_no_broker_once_a_readable_ensemble_has_failed(lab
         probes = StopProbes(lookup.pool, timeout_s=PROCESS_PATIENCE_S)
         (block,) = await probes._check_without_source(1, Mock(topics=()), ["orders"])
 
-    assert "seems down" in block.detail
+    assert ("has no quorum" if fault == "no quorum" else "seems down") in block.detail
     assert lab.blocking_requests == 0
 
 
@@ -134,7 +134,7 @@ async def test_silent_ensemble_that_an_earlier_run_could_read_is_no_firewall(lab
     inject("firewall", lab, monkeypatch)
 
     assert [await lab.run(Role.CONSOLE), await lab.run(Role.COMMAND)] == [WITHHELD, WITHHELD]
-    assert await lab.run(Role.WATCH) == FROM_BROKER
+    assert await lab.run(Role.WATCH) == WITHHELD
 
 
 async def test_console_keeps_its_last_values_during_an_outage_and_then_recovers(lab, monkeypatch):

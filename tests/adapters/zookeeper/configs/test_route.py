@@ -57,18 +57,17 @@ def status(lab, tmp_path):
     ("history", "fault"),
     [("none", "refused"), ("readable", "refused"), ("readable", "firewall"), ("0.5.0", "firewall")],
 )
-async def test_status_alone_ends_the_wait_twelve_hours_after_the_first_failure(
-    lab, status, history, fault, monkeypatch
-):
+async def test_retry_ends_the_wait_but_time_does_not(lab, status, history, fault, monkeypatch):
     if history == "readable":
         await status()
     elif history == "0.5.0":
         StoredDocument(CLUSTER_ID, "reach").save(readable=True)
     inject(fault, lab, monkeypatch)
 
-    assert [await status(hours) for hours in (48, 6, 5.9)] == [WITHHELD] * 3
+    assert [await status(hours) for hours in (48, 13, 10_000)] == [WITHHELD] * 3
     assert lab.blocking_requests == 0
-    assert [await status(0.2), await status()] == [FROM_BROKER] * 2
+    assert "no longer assumes" in await lab.doctor(retry=True)
+    assert [await status(), await status()] == [FROM_BROKER] * 2
 
 
 @pytest.mark.parametrize("fault", ["hung", "no quorum"])
@@ -79,13 +78,10 @@ async def test_evident_outage_never_expires(lab, status, fault, monkeypatch):
     assert await status() == WITHHELD
 
 
-async def test_advice_for_a_hang_promises_no_expiry_and_ends_the_wait(lab, status, monkeypatch):
+async def test_advice_for_a_hang_ends_the_wait(lab, status, monkeypatch):
     inject("hung", lab, monkeypatch)
-    async with lab.process(Role.COMMAND) as lookup:
-        assert "Unless ZooKeeper hangs" in (await discovered_ensemble_lines(lookup.pool, lookup.target))[-1]
-    assert await status(24) == WITHHELD
-    async with lab.process(Role.COMMAND) as lookup:
-        await KafkaClient(lookup.pool, timeout_s=PROCESS_PATIENCE_S).topic_configs("orders")
+    assert (await lab.doctor()).endswith("doctor --retry-zookeeper")
+    await lab.doctor(retry=True)
     assert await status() == FROM_BROKER
 
 
@@ -93,11 +89,6 @@ async def test_lack_of_access_saved_by_0_5_0_still_applies(lab, status, monkeypa
     StoredDocument(CLUSTER_ID, "reach").save(readable=False)
     inject("refused", lab, monkeypatch)
     assert await status() == FROM_BROKER
-
-
-async def test_record_from_the_future_does_not_prolong_the_wait(lab, status, monkeypatch):
-    inject("refused", lab, monkeypatch)
-    assert [await status(hours) for hours in (0, -20, 13)] == [WITHHELD, WITHHELD, FROM_BROKER]
 
 
 async def test_readable_route_says_nothing_about_another(lab, status, monkeypatch):
@@ -111,13 +102,9 @@ async def test_silent_tunnel_that_never_worked_means_no_access(lab, status, monk
     assert [await status(), await status(via=Relay("jump"))] == [WITHHELD, FROM_BROKER]
 
 
-@pytest.mark.parametrize("history", ["lost", "0.5.0"])
-async def test_config_get_ends_the_wait(lab, status, history, monkeypatch):
-    StoredDocument(CLUSTER_ID, "reach").save(readable=True)
+async def test_config_get_ends_the_wait_for_an_ensemble_that_was_never_reached(lab, status, monkeypatch):
     inject("refused", lab, monkeypatch)
-    if history == "lost":
-        assert await status() == WITHHELD
-        StoredDocument(CLUSTER_ID, "reach")._path.unlink()
+    assert await status() == WITHHELD
     async with lab.process(Role.COMMAND) as lookup:
         await KafkaClient(lookup.pool, timeout_s=PROCESS_PATIENCE_S).topic_configs("orders")
     assert await status() == FROM_BROKER

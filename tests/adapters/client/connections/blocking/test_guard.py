@@ -12,6 +12,7 @@ from pathlib import Path
 
 import pytest
 
+from ktui.adapters.client.batches.builder import NO_PRODUCER_ID
 from ktui.adapters.client.client import KafkaClient
 from ktui.adapters.client.connections.blocking import guard
 from ktui.adapters.client.connections.blocking import policy as policy_module
@@ -193,16 +194,15 @@ async def test_init_producer_id_is_not_sent_to_a_pre_3_6_broker_during_a_zookeep
         assert cluster.count(ApiKey.INIT_PRODUCER_ID) == 0
 
 
-async def test_lost_quorum_stops_the_requests_of_a_change_unless_they_start_a_producer() -> None:
+async def test_outage_stops_the_requests_of_a_change_and_a_pre_3_6_producer_starts_without_an_id() -> None:
     async with stub_cluster() as cluster, pool_for(cluster) as pool:
         cluster.is_before_3_6 = cluster.has_internal_topics = True
-        pool.guard.policy.has_no_quorum = lambda: True
+        pool.guard.policy.outage = lambda: policy_module.Outage("ZooKeeper seems down")
         with sending_as(Purpose.ESSENTIAL):
             with pytest.raises(DeniedByPolicyError):
                 await describe(link_to(pool))
-            with suppress(AdapterError):  # Only the request matters.
-                await Producer(KafkaClient(pool, timeout_s=1), timeout_s=1).start()
-        assert cluster.count(ApiKey.INIT_PRODUCER_ID) > 0
+            assert await Producer(KafkaClient(pool, timeout_s=1), timeout_s=1).start() == NO_PRODUCER_ID
+        assert cluster.count(ApiKey.INIT_PRODUCER_ID) == 0
 
 
 async def test_zookeeper_outage_protection_adds_no_requests_or_state_files_on_a_kraft_cluster(
