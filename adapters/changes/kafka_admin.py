@@ -13,8 +13,9 @@ from ktui.adapters.changes.groups.coordinators import find_group
 from ktui.adapters.changes.operation import SERVER_TIMEOUT_FRACTION
 from ktui.adapters.changes.optional_reads import best_effort, unknown_to_none
 from ktui.adapters.changes.topic_spec import CreateTopic, DeleteTopic
+from ktui.adapters.changes.topics.offset_ranges import fetch_leader_sizes
 from ktui.adapters.changes.validate_only import EarlyKRaftError, require_validation
-from ktui.adapters.client.client import KafkaClient, LinkPool, known_values
+from ktui.adapters.client.client import KafkaClient, LinkPool
 from ktui.adapters.client.connections.blocking.guard import BlockingGuard
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.link import Link
@@ -29,12 +30,11 @@ from ktui.adapters.client.requests.config_values import ConfigSource, ConfigValu
 from ktui.adapters.client.requests.create_topics import NewTopic, create_topics
 from ktui.adapters.client.requests.delete_topics import TopicToDelete, delete_topics
 from ktui.adapters.client.requests.describe_cluster import describe_cluster
-from ktui.adapters.client.requests.log_dirs import describe_log_dirs
 from ktui.adapters.client.requests.metadata.decoder import MetadataDecoder
 from ktui.adapters.client.requests.metadata.header import MetadataHeader
 from ktui.adapters.client.requests.metadata.request import fetch_metadata
 from ktui.adapters.client.requests.produce import may_write_to
-from ktui.adapters.client.types import TopicDescription, TopicPartition
+from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.cluster.model import Mode
 from ktui.adapters.cluster.topic_names import topic_name_error
 from ktui.adapters.common.addresses import Address
@@ -199,16 +199,8 @@ class BrokerAdmin:
             return self._known_size(topic.name)
         if topic.leaderless:
             return None
-
-        async def send(link: Link, led: Mapping[str, Sequence[int]]) -> dict[TopicPartition, int]:
-            sizes = (await describe_log_dirs(link)).replica_bytes.get(topic.name, {})
-            return {(topic.name, index): sizes[index] for index in led[topic.name] if index in sizes}
-
-        partitions, leaders = topic.topic_partitions, LeaderMap([topic])
-        sizes = known_values(
-            await self.client.on_leaders(ApiKey.DESCRIBE_LOG_DIRS, partitions, send, leaders)
-        )
-        return sum(sizes.values()) if len(sizes) == len(partitions) else None
+        sizes = await fetch_leader_sizes(self.client, topic.topic_partitions, LeaderMap([topic]))
+        return sum(sizes.values()) if len(sizes) == len(topic.partitions) else None
 
     async def create(self, spec: CreateTopic, *, validate_only: bool, timeout_s: float) -> ChangeResult:
         """Send CreateTopics to the controller and return the topic's result."""

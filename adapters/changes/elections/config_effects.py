@@ -1,4 +1,4 @@
-"""Checks what a config change does to the writes and leader elections of partitions that lack a replica.
+"""Checks what a config change does to the leader elections of partitions that lack a replica.
 
 Whenever the controller writes `min.insync.replicas`, it erases the eligible leader replicas (ELR) and last known
 leaders of the topic, or of all topics (`ConfigurationControlManager.createClearElrRecordsAsNeeded`). With ELR, an
@@ -18,7 +18,7 @@ from ktui.adapters.changes.preconditions import Findings
 from ktui.adapters.changes.reassignments.batched.verdicts import name_partitions
 from ktui.adapters.changes.topics.configs import ConfigOwner
 from ktui.adapters.client.connections.codec import ApiKey, supports
-from ktui.adapters.client.requests.config_values import ConfigResourceType, ConfigSource
+from ktui.adapters.client.requests.config_values import ConfigResourceType
 from ktui.adapters.client.requests.topic_partitions import ElrPartition, describe_partitions_by_topic
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.cluster.model import MIN_ISR
@@ -78,48 +78,6 @@ async def _may_have_elr(admin: AdminClient) -> bool:
     """Return True unless a broker lacks the request that reports the ELR."""
     check = partial(supports, api=ApiKey.DESCRIBE_TOPIC_PARTITIONS)
     return await best_effort(admin.client.on_any_broker(ApiKey.API_VERSIONS, check)) is not False
-
-
-async def unclean_election_warnings(admin: AdminClient, owner: ConfigOwner) -> tuple[str, ...]:
-    """Name the offline partitions on which the controller acts as soon as unclean elections are enabled."""
-    degraded = await best_effort(_read_degraded(admin, owner))
-    if degraded is UNKNOWN:
-        return (
-            "It is unknown whether a partition is offline. If so, Kafka may elect a stale replica at once.",
-        )
-    if not (offline := [key for key, row in degraded.items() if row.leader < 0]):
-        return ()
-    return (
-        f"Offline now: {name_partitions(offline)}. Kafka may elect a stale replica at once, or the first one that "
-        f"returns. Start the brokers that `{STATUS}` names instead, if they can come back.",
-    )
-
-
-async def rejected_write_warnings(admin: AdminClient, owner: ConfigOwner, min_isr: int) -> tuple[str, ...]:
-    """Name the partitions whose ISR is already too small for the new min ISR of a topic or the cluster."""
-    short = await best_effort(_find_under_min_isr(admin, owner, min_isr))
-    if short is UNKNOWN:
-        return (f"It is unknown whether the current ISRs are large enough for {MIN_ISR}={min_isr}.",)
-    if not short:
-        return ()
-    return (
-        f"With {MIN_ISR}={min_isr}, {name_partitions(short)} will reject acks=all writes immediately, because too "
-        "few replicas are in sync now. Restore the ISR first.",
-    )
-
-
-async def _find_under_min_isr(admin: AdminClient, owner: ConfigOwner, min_isr: int) -> list[TopicPartition]:
-    degraded = await _read_degraded(admin, owner)
-    short = [key for key, row in degraded.items() if row.leader >= 0 and len(row.isr) < min_isr]
-    if not short or owner.kind is ConfigResourceType.TOPIC:
-        return short
-    configs = await admin.client.configs_of_topics(sorted({topic for topic, _ in short}), [MIN_ISR])
-    overriding = {
-        topic
-        for topic, values in configs.items()
-        if isinstance(values, Mapping) and MIN_ISR in values and values[MIN_ISR].source is ConfigSource.TOPIC
-    }
-    return [key for key in short if key[0] not in overriding]
 
 
 async def _read_degraded(admin: AdminClient, owner: ConfigOwner) -> dict[TopicPartition, Partition]:

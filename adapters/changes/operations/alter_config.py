@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-import asyncio
-import re
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import field, replace
 from decimal import Decimal
@@ -11,38 +9,36 @@ from functools import partial
 
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import (
-    PROMPTED_YES,
     YES,
     Change,
     ChangeSubject,
-    Confirmation,
     DocumentedChange,
     PermissionRequirement,
     PermissionTemplate,
     ResourcePermission,
     SubjectKind,
 )
+from ktui.adapters.changes.configs.broker_names import is_topic_name, unknown_keys
+from ktui.adapters.changes.configs.forecast import read_forecast, read_unread
+from ktui.adapters.changes.configs.state import ConfigState, read_config_state, removed_keys
+from ktui.adapters.changes.configs.warnings import change_warnings
 from ktui.adapters.changes.disputes import still_undisputed
 from ktui.adapters.changes.elections.config_effects import (
     IGNORE_ELR,
     check_min_isr_write,
-    rejected_write_warnings,
-    unclean_election_warnings,
 )
 from ktui.adapters.changes.evidence import ChangeEvidence, Proof, acknowledged_evidence
 from ktui.adapters.changes.groups.config_warnings import group_config_warnings
-from ktui.adapters.changes.inherited_configs import BUILT_IN_DEFAULTS, read_inherited
-from ktui.adapters.changes.inheritors import inheritor_warnings
+from ktui.adapters.changes.harms import Harm, HarmCheck
+from ktui.adapters.changes.inherited_configs import BUILT_IN_DEFAULTS
 from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
-from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort, unknown_to_none
 from ktui.adapters.changes.outdated_plans import outdated_plan_error
 from ktui.adapters.changes.plan import ChangePlan, PlanDraft, TopicImpact
 from ktui.adapters.changes.preconditions import Precondition, Preconditions, safeguard, unreadable_error
 from ktui.adapters.changes.reassignments.throttle import RATE_CONFIGS
 from ktui.adapters.changes.refusals import broker_message_suffix, refusal_error
-from ktui.adapters.changes.topic_checks import require_topic, same_topic
-from ktui.adapters.changes.topics.config_risks import REMOTE_STORAGE, ConfigWarning, config_warnings
-from ktui.adapters.changes.topics.config_warnings import format_risks
+from ktui.adapters.changes.topic_checks import same_topic
+from ktui.adapters.changes.topics.config_risks import ConfigWarning, config_warnings
 from ktui.adapters.changes.topics.configs import (
     ALL_BROKERS,
     ConfigOwner,
@@ -53,8 +49,6 @@ from ktui.adapters.changes.topics.configs import (
     read_configs,
 )
 from ktui.adapters.changes.topics.down_broker import alter_on_controllers
-from ktui.adapters.changes.topics.remote_metadata import remote_metadata_warnings
-from ktui.adapters.changes.topics.warnings import min_isr_warning
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.protocol.acl_operation import AclOperation
@@ -62,24 +56,17 @@ from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.alter_configs import ConfigStep, alter_configs
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.client.requests.config_values import ConfigResourceType, ConfigSource, ConfigValue
-from ktui.adapters.client.requests.topic_defaults import effective_values, topic_defaults
+from ktui.adapters.client.requests.topic_defaults import PARENTS, effective_values, topic_defaults
+from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.cluster.min_isr import min_isr_strictness
-from ktui.adapters.cluster.model import Mode
-from ktui.adapters.cluster.topic_names import REMOTE_METADATA_TOPIC
+from ktui.adapters.cluster.model import MIN_ISR, Mode
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import ConfigError, RequestError
-from ktui.adapters.common.formats import plural
 from ktui.adapters.common.request_errors import kafka_error
-from ktui.adapters.common.suggestions import suggest
 from ktui.frozen import frozen
 
-_MIN_ISR = "min.insync.replicas"
-_UNCLEAN = "unclean.leader.election.enable"
-_UNLISTED_KEYS = (*RATE_CONFIGS, "replica.alter.log.dirs.io.max.bytes.per.second")
-"""The valid configs that a broker may list only once they are set, as it does those of a single listener."""
 UNDO_CAUTION = "this can permanently delete records: "
 """The prefix of undo instructions that, for example, shorten the retention again."""
-_BrokerConfigs = Mapping[int, Mapping[str, ConfigValue]]
 _NormalizedValue = tuple[str | Decimal, ...] | None
 """A config value as normalized by `normalize_config_value`, or None if the value is inherited."""
 
@@ -99,8 +86,6 @@ class AlterConfig(Change):
     """The keys whose values must never be shown or logged. Set during planning."""
     new_secrets: frozenset[str] = frozenset()
     """The secret keys that had no override before the change."""
-    endangers_remote_records: bool = False
-    """Whether records in tiered storage can be lost. Set during planning."""
     ignores_elr: bool = False
     """Whether the change may erase the eligible leader replicas of an offline partition."""
     erases_elr: bool = False
@@ -140,6 +125,7 @@ class AlterConfigOperation(Operation[AlterConfig]):
         ),
     )
     done = "changed"
+    _confirmation = YES
 
     def check(self, change: AlterConfig) -> None:
         """Raise ConfigError if the change is empty, or both sets and deletes a key."""
@@ -163,8 +149,8 @@ class AlterConfigOperation(Operation[AlterConfig]):
         kinds = (ConfigResourceType.TOPIC, ConfigResourceType.BROKER, ConfigResourceType.GROUP)
         return self.documented_changes[kinds.index(change.owner.kind)]
 
-    def confirmation(self, change: AlterConfig) -> Confirmation:
-        return PROMPTED_YES if change.endangers_remote_records else YES
+    def harm_name(self, change: AlterConfig) -> str:
+        return change.owner.name or change.owner.text
 
     def command_args(self, change: AlterConfig) -> tuple[str, ...]:
         return config_command_args(change.owner.option_args, change)
@@ -239,48 +225,66 @@ async def plan_with_undo(context: PlanContext, change: AlterConfig) -> tuple[Pla
 
     The second item is None if any of the current values is unknown.
     """
-    owner, impact, factor = change.owner, None, 0
-    if owner.kind is ConfigResourceType.TOPIC:
-        topic = await require_topic(context.admin, owner.name, change.topic_id)
-        impact = TopicImpact(len(topic.partitions), None, topic_id=topic.id, is_internal=topic.is_internal)
-        change = replace(change, topic_id=topic.id)
-        factor = min((len(partition.replicas) for partition in topic.partitions), default=0)
-    reverted = () if owner.name == ALL_BROKERS else change.deletes
-    # The synonyms, which hold the inherited values, come with the documentation.
-    current = await _read_current(context.admin, owner, with_documentation=bool(reverted))
-    known = current or {}
-    secret = frozenset(key for key, value in known.items() if value.is_sensitive)
-    new = frozenset(key for key in secret if known[key].source is not owner.own_source)
-    erases_elr = context.identity.mode is not Mode.ZOOKEEPER and _writes_min_isr(change, known)
-    change = replace(change, secret_keys=secret, new_secrets=new, erases_elr=erases_elr)
-    change = _with_controllers(context, _with_current(change, current))
-    _check_keys_are_writable(change, current)
-    inherited = await read_inherited(context, owner, (known[key] for key in reverted if key in known))
-    brokers = await _read_each_broker(context) if owner == ConfigOwner.all_brokers() else {}
-    risks = [risk for risk in _find_risks(change, known) if _affects_a_broker(risk.key, change, brokers)]
-    risks = await _without_harmless_reverts(context, change, known, inherited, risks)
-    is_index = owner.name == REMOTE_METADATA_TOPIC
-    endangers = any(risk.key == REMOTE_STORAGE or (is_index and risk.removes_records) for risk in risks)
+    state = await _read_state(context, change)
+    change = _with_state(context, change, state)
+    _check_keys_are_writable(change, state.current)
+    owner = change.owner
+    known = state.current or {}
+    risks = _real_risks(change, state)
+    forecast = await read_forecast(context, state)
+    unread, no_new_readers = await read_unread(context, state, forecast.losses)
     is_group = owner.kind is ConfigResourceType.GROUP
-    fallbacks = inherited or await _read_fallbacks(context, change)
-    values = {key: fallbacks[key].value if key in fallbacks else None for key in _removed_keys(change, known)}
-    of_topics = await _topic_warnings(context, change, {**values, **change.sets}, factor)
+    is_strict = min_isr_strictness([context.identity.release])
     draft = PlanDraft(
-        replace(change, endangers_remote_records=endangers),
+        change,
         request=f"IncrementalAlterConfigs: {owner.text}, {describe_config_change(change)}",
-        undo=(UNDO_CAUTION if change.has_risky_undo else "") + _undo_text(change, current),
-        facts=tuple(_diff_lines(change, known, inherited)),
+        undo=(UNDO_CAUTION if change.has_risky_undo else "") + _undo_text(change, state.current),
+        facts=tuple(_diff_lines(change, known, state.inherited)),
         warnings=(
-            *of_topics,
-            *_broker_override_warnings(change, brokers),
-            *_plan_warnings(change, current, risks, context.target.protected_topics, of_topics),
+            *unread,
+            *change_warnings(state, forecast.effects, risks, is_strict=is_strict),
+            *(
+                f"{key} has no override to remove, so it will not change."
+                for key in change.deletes
+                if key not in state.reverts
+            ),
             *(await group_config_warnings(context.admin, owner.name, change.sets) if is_group else ()),
         ),
         receiver=_receiver(change),
-        impact=impact,
-        preconditions=_configs_as_planned(change, known, risks),
+        impact=_impact(state.topic),
+        preconditions=(*_configs_as_planned(change, known, risks), *no_new_readers),
+        harm_checks=() if is_group else (HarmCheck(forecast.harms, partial(_measure, context, change)),),
     )
-    return await AlterConfigOperation().checked(context, draft), _inverse_change(change, current)
+    return await AlterConfigOperation().checked(context, draft), _inverse_change(change, state.current)
+
+
+async def _read_state(context: PlanContext, change: AlterConfig) -> ConfigState:
+    return await read_config_state(context, change.owner, change.sets, change.deletes, change.topic_id)
+
+
+async def _measure(context: PlanContext, change: AlterConfig, admin: AdminClient) -> Sequence[Harm]:
+    context = replace(context, admin=admin)
+    return (await read_forecast(context, await _read_state(context, change))).harms
+
+
+def _impact(topic: TopicDescription | None) -> TopicImpact | None:
+    if topic is None:
+        return None
+    return TopicImpact(len(topic.partitions), None, topic_id=topic.id, is_internal=topic.is_internal)
+
+
+def _with_state(context: PlanContext, change: AlterConfig, state: ConfigState) -> AlterConfig:
+    """Make the change specific to the topic, secrets and brokers that the plan has found."""
+    known = state.current or {}
+    secret = frozenset(key for key, value in known.items() if value.is_sensitive)
+    change = replace(
+        change,
+        topic_id=state.topic.id if state.topic else None,
+        secret_keys=secret,
+        new_secrets=frozenset(key for key in secret if known[key].source is not change.owner.own_source),
+        erases_elr=context.identity.mode is not Mode.ZOOKEEPER and _writes_min_isr(change, known),
+    )
+    return _with_controllers(context, _with_current(change, state.current))
 
 
 def _with_current(change: AlterConfig, current: Mapping[str, ConfigValue] | None) -> AlterConfig:
@@ -341,7 +345,7 @@ def _audited_value(change: AlterConfig, key: str, old: ConfigValue | None) -> Ma
 
 def _is_settled(change: AlterConfig, key: str, old: ConfigValue | None) -> bool:
     """Return whether writing a key has no effect. An override that equals the inherited value is a change."""
-    if key == _MIN_ISR and change.erases_elr:
+    if key == MIN_ISR and change.erases_elr:
         return False
     if key in change.deletes:  # A single broker does not list all of its overrides.
         return _override(change, old) is None and (old is not None or change.owner.name == ALL_BROKERS)
@@ -370,13 +374,13 @@ def _writes_min_isr(change: AlterConfig, current: Mapping[str, ConfigValue]) -> 
     It skips a topic's override that stays the same, but never a cluster-wide value. With ELR, it rejects the
     config for a single broker.
     """
-    if _MIN_ISR not in (*change.sets, *change.deletes):
+    if MIN_ISR not in (*change.sets, *change.deletes):
         return False
     if change.owner.kind is not ConfigResourceType.TOPIC:
         return change.owner == ConfigOwner.all_brokers()
-    if (old := current.get(_MIN_ISR)) is None:
+    if (old := current.get(MIN_ISR)) is None:
         return True
-    return change.sets.get(_MIN_ISR) != (old.value if old.source is ConfigSource.TOPIC else None)
+    return change.sets.get(MIN_ISR) != (old.value if old.source is ConfigSource.TOPIC else None)
 
 
 def _configs_as_planned(
@@ -407,28 +411,6 @@ def _configs_as_planned(
     if deletes and change.owner.kind is ConfigResourceType.TOPIC:
         return (still_undisputed(change.owner.name, change.topic_id), *facts)
     return facts
-
-
-async def _read_fallbacks(context: PlanContext, change: AlterConfig) -> Mapping[str, ConfigValue]:
-    """Return what one broker reverts to without the deleted cluster-wide defaults. Other brokers may differ."""
-    if change.owner != ConfigOwner.all_brokers() or not (change.deletes and context.identity.brokers):
-        return {}
-    broker = ConfigOwner.broker(min(context.identity.brokers))
-    known = await _read_current(context.admin, broker, with_documentation=True) or {}
-    return await read_inherited(context, change.owner, (known[key] for key in change.deletes if key in known))
-
-
-async def _read_current(
-    admin: AdminClient, owner: ConfigOwner, *, with_documentation: bool
-) -> Mapping[str, ConfigValue] | None:
-    """Return the current configs, or None if they are unknown.
-
-    A group's configs must be readable, because only that shows that the cluster supports them.
-    """
-    reading = read_configs(admin, owner, with_documentation=with_documentation)
-    if owner.kind is ConfigResourceType.GROUP:
-        return await reading
-    return unknown_to_none(await best_effort(reading))
 
 
 def config_command_args(owners: Sequence[str], change: AlterConfig) -> tuple[str, ...]:
@@ -560,11 +542,6 @@ def _format_old_value(change: AlterConfig, value: ConfigValue | None) -> str:
     return format_config_with_source(value)
 
 
-def _removed_keys(change: AlterConfig, current: Mapping[str, ConfigValue]) -> list[str]:
-    """Return the deleted keys that may have an override. Deleting any other changes nothing."""
-    return [key for key in change.deletes if key not in current or _override(change, current[key])]
-
-
 def _find_risks(change: AlterConfig, current: Mapping[str, ConfigValue]) -> list[ConfigWarning]:
     """Return the risks of the configs that will change."""
     own_source = change.owner.own_source
@@ -574,31 +551,44 @@ def _find_risks(change: AlterConfig, current: Mapping[str, ConfigValue]) -> list
         for key, value in current.items()
         if change.owner.name != ALL_BROKERS or value.source is own_source
     }
-    deleted = {key: BUILT_IN_DEFAULTS.get(key) for key in _removed_keys(change, current)}
+    deleted = {key: BUILT_IN_DEFAULTS.get(key) for key in removed_keys(change.owner, change.deletes, current)}
     return config_warnings(values, {**change.sets, **deleted})
 
 
-async def _without_harmless_reverts(
-    context: PlanContext,
-    change: AlterConfig,
-    current: Mapping[str, ConfigValue],
-    inherited: Mapping[str, ConfigValue],
-    risks: Sequence[ConfigWarning],
-) -> list[ConfigWarning]:
-    """Drop the risks of deleted overrides whose inherited values are harmless, such as a longer retention."""
-    before = {key: value.value for key, value in current.items()}
+def _real_risks(change: AlterConfig, state: ConfigState) -> list[ConfigWarning]:
+    """Return the risks, without those that the brokers' own values show to be harmless."""
+    unknown = unknown_keys(state, state.new_values)
+    risks = [risk for risk in _find_risks(change, state.current or {}) if risk.key not in unknown]
+    if change.owner.kind is ConfigResourceType.BROKER:
+        risks = [risk for risk in risks if not is_topic_name(risk.key)]
+    if change.owner == ConfigOwner.all_brokers():
+        return [risk for risk in risks if _affects_a_broker(risk.key, change, state)]
+    return [risk for risk in risks if not _is_harmless_revert(risk.key, state)]
 
-    def risky_keys(parents: Mapping[str, ConfigValue]) -> set[str]:
-        values = {
-            key: parents[key].value if key in parents else None for key in _removed_keys(change, current)
-        }
-        return {risk.key for risk in config_warnings(before, {**change.sets, **values})}
 
-    harmless = {risk.key for risk in risks if risk.key in inherited} - risky_keys(inherited)
-    if harmless and change.owner.kind is ConfigResourceType.TOPIC:  # Each broker can have its own default.
-        for configs in (await _read_each_broker(context)).values():
-            harmless -= risky_keys({**inherited, **topic_defaults(configs)})
-    return [risk for risk in risks if risk.key not in harmless]
+def _affects_a_broker(key: str, change: AlterConfig, state: ConfigState) -> bool:
+    """Return False if every broker's own value shows that a new cluster-wide default is harmless."""
+    new = {key: change.sets.get(key)}
+    defaults = [effective_values(configs or {}) for configs in state.brokers.values()]
+    return not defaults or any(config_warnings(each, new) for each in defaults)
+
+
+def _is_harmless_revert(key: str, state: ConfigState) -> bool:
+    """Return whether a deleted override is known to revert to a harmless value, such as a longer retention."""
+    if key not in state.inherited:
+        return False
+    candidates = [state.inherited]
+    if state.topic is not None and key in PARENTS:  # Each broker can have its own default.
+        if state.unread_brokers:
+            return False
+        candidates += [{**state.inherited, **topic_defaults(one or {})} for one in state.brokers.values()]
+    before = {name: config.value for name, config in (state.current or {}).items()}
+
+    def is_risky(parents: Mapping[str, ConfigValue]) -> bool:
+        reverts = {name: parents[name].value if name in parents else None for name in state.reverts}
+        return any(risk.key == key for risk in config_warnings(before, {**state.sets, **reverts}))
+
+    return not any(map(is_risky, candidates))
 
 
 def _undo_removes_records(change: AlterConfig, current: Mapping[str, ConfigValue]) -> bool:
@@ -607,99 +597,6 @@ def _undo_removes_records(change: AlterConfig, current: Mapping[str, ConfigValue
     after = {**change.sets, **dict.fromkeys(change.deletes)}
     restored = {key: before[key] for key in after if key in before}
     return any(risk.removes_records for risk in config_warnings(before | after, restored))
-
-
-async def _topic_warnings(
-    context: PlanContext, change: AlterConfig, values: Mapping[str, str | None], factor: int
-) -> list[str]:
-    """Warn about what the new values do to a topic, or to all that inherit them. `factor` is 0 except for a topic."""
-    text, warnings = (values.get(_MIN_ISR) or "").strip(), list[str]()
-    min_isr = int(text) if re.fullmatch(r"\+?[0-9]{1,10}", text) else 0
-    if (values.get(_UNCLEAN) or "").strip().lower() == "true":
-        warnings += await unclean_election_warnings(context.admin, change.owner)
-    if min_isr > 1 and (factor or change.owner == ConfigOwner.all_brokers()):
-        warnings += await rejected_write_warnings(context.admin, change.owner, min_isr)
-    is_strict = min_isr_strictness([context.identity.release])
-    if factor and (warning := min_isr_warning(factor, min_isr, is_strict=is_strict)):
-        warnings.append(warning)
-    if change.owner.kind is ConfigResourceType.BROKER:
-        found = await best_effort(inheritor_warnings(context, change.owner, values, min_isr))
-        warnings += (
-            ["The topics that inherit this change could not be checked."] if found is UNKNOWN else found
-        )
-    return warnings
-
-
-async def _read_each_broker(context: PlanContext) -> _BrokerConfigs:
-    ids = sorted(context.identity.brokers)
-    reads = (_read_current(context.admin, ConfigOwner.broker(one), with_documentation=False) for one in ids)
-    return {one: configs or {} for one, configs in zip(ids, await asyncio.gather(*reads), strict=True)}
-
-
-def _affects_a_broker(key: str, change: AlterConfig, brokers: _BrokerConfigs) -> bool:
-    """Return False if every broker's own value shows that a new cluster-wide default is harmless."""
-    new = {key: change.sets.get(key)}
-    return not brokers or any(config_warnings(effective_values(each), new) for each in brokers.values())
-
-
-def _broker_override_warnings(change: AlterConfig, brokers: _BrokerConfigs) -> Iterator[str]:
-    """Warn about the brokers whose own dynamic value takes precedence over a changed cluster-wide default."""
-    yield from (
-        f"Broker {broker} overrides {key} and will keep its own value. "
-        f"To remove the override, run: {suggest('config', 'delete', '--broker', str(broker), key)}"
-        for broker, configs in brokers.items()
-        for key in (*change.sets, *change.deletes)
-        if key in configs and configs[key].source is ConfigSource.BROKER
-    )
-    if unread := [str(broker) for broker, configs in brokers.items() if not configs]:
-        yield (
-            f"Overrides were not checked on {plural(len(unread), 'broker')} {', '.join(unread)}, whose configs "
-            "could not be read. A broker with an override will keep its own value."
-        )
-
-
-def _plan_warnings(
-    change: AlterConfig,
-    current: Mapping[str, ConfigValue] | None,
-    risks: Sequence[ConfigWarning],
-    protected: Sequence[str],
-    of_topics: Sequence[str],
-) -> Iterator[str]:
-    """Yield warnings about unreadable configs, risky new values and deletions that have no effect."""
-    if current is None:
-        yield "The current configs are unknown: DescribeConfigs was denied, returned no configs or got no response."
-    yield from _unknown_key_warnings(change, current)
-    yield from format_risks([one for one in risks if not any(text.endswith(one.text) for text in of_topics)])
-    for key in change.deletes:
-        if key not in _removed_keys(change, current or {}):
-            yield f"{key} has no override to remove, so it will not change."
-    tiering = (current or {}).get("remote.log.storage.system.enable")
-    if tiering and tiering.value == "true" and any(risk.key == "log.retention.bytes" for risk in risks):
-        # Kafka creates the index with its own retention.ms and cleanup.policy, but inherits the size limit.
-        yield (
-            f"{REMOTE_METADATA_TOPIC} inherits this limit, and tiered topics can lose their remote records once "
-            "it is reached. Set retention.bytes=-1 on that topic first."
-        )
-    if any(risk.removes_records for risk in risks):
-        yield from remote_metadata_warnings(change.owner.name)
-        # The protected-topic guard does not check broker-level defaults.
-        if protected and change.owner.kind is ConfigResourceType.BROKER:
-            yield f"This also applies to protected topics ({', '.join(protected)}) that do not override this config."
-
-
-def _unknown_key_warnings(change: AlterConfig, current: Mapping[str, ConfigValue] | None) -> Iterator[str]:
-    """Warn about the configs that a broker does not list. Kafka accepts any name, because a plugin may read it."""
-    if not current or change.owner.own_source is not ConfigSource.BROKER:
-        return
-    for key in (*change.sets, *change.deletes):
-        if key not in current and key not in _UNLISTED_KEYS and not key.startswith("listener.name."):
-            effect = (
-                "it may store the value and ignore it" if key in change.sets else "this may change nothing"
-            )
-            yield (
-                f"Broker {change.owner.name} does not list {key}, so {effect}. "
-                "Check the name, and that this Kafka version has the config."
-            )
 
 
 def _undo_text(change: AlterConfig, current: Mapping[str, ConfigValue] | None) -> str:

@@ -7,15 +7,14 @@ from collections.abc import Iterator, Mapping, Sequence
 
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import (
-    PROMPTED_YES,
     YES,
     Change,
     ChangeSubject,
-    Confirmation,
     DocumentedChange,
 )
 from ktui.adapters.changes.elections.config_effects import IGNORE_ELR
 from ktui.adapters.changes.evidence import ChangeEvidence, with_message
+from ktui.adapters.changes.harms import HARM_CONFIRM_OPTION
 from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
 from ktui.adapters.changes.operations.alter_config import (
     UNDO_CAUTION,
@@ -84,6 +83,8 @@ class AlterConfigsOperation(Operation[AlterConfigs]):
     done = "changed"
     fields = (*SETTING_FIELDS, IGNORE_ELR)
     supports_validation = True
+    confirm_option = HARM_CONFIRM_OPTION
+    _confirmation = YES
 
     def build_change(self, values: Values) -> AlterConfig | AlterConfigs:  # type: ignore[override]
         """Build the change from field values. A single resource gives an `AlterConfig`."""
@@ -109,9 +110,6 @@ class AlterConfigsOperation(Operation[AlterConfigs]):
     def subject(self, change: AlterConfigs) -> ChangeSubject:
         return ChangeSubject.topics(*_topic_names(change.topics))
 
-    def confirmation(self, change: AlterConfigs) -> Confirmation:
-        return PROMPTED_YES if any(topic.endangers_remote_records for topic in change.topics) else YES
-
     def command_args(self, change: AlterConfigs) -> tuple[str, ...]:
         return _command_args(change.topics, change.topics[0])
 
@@ -135,6 +133,7 @@ class AlterConfigsOperation(Operation[AlterConfigs]):
             warnings=tuple(merged_warnings(names, [draft.warnings for draft in drafts])),
             refusals=tuple(refusal for draft in drafts for refusal in draft.refusals),
             is_checked=True,
+            harm_checks=tuple(check for draft in drafts for check in draft.harm_checks),
             preconditions=tuple(fact for draft in drafts for fact in draft.preconditions),
             impact=TopicImpact(
                 sum(draft.impact.partitions or 0 for draft in drafts if draft.impact is not None),

@@ -13,6 +13,7 @@ from ktui.adapters.changes.change import SubjectKind
 from ktui.adapters.changes.groups import coordinators as groups
 from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.topic_spec import CreateTopic, DeleteTopic
+from ktui.adapters.changes.topics import offset_ranges
 from ktui.adapters.client import client
 from ktui.adapters.client.client import KafkaClient
 from ktui.adapters.client.connections.codec import ApiKey
@@ -326,7 +327,7 @@ async def test_topic_size_is_the_total_size_of_the_leader_replicas(
     async def log_dirs(link: Any) -> LogDirs:
         return LogDirs((), held[link[0]])
 
-    monkeypatch.setattr(kafka_admin, "describe_log_dirs", log_dirs)
+    monkeypatch.setattr(offset_ranges, "describe_log_dirs", log_dirs)
     admin = BrokerAdmin(context.pool)
     assert await admin.bytes_on_disk(topic_with_leaders(1, 2)) == 15
     assert await admin.bytes_on_disk(topic_with_leaders(2, 2)) is None

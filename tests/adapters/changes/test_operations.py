@@ -242,15 +242,6 @@ async def test_bulk_deletion_deletes_nothing_if_one_topic_was_recreated(stage: S
         await stage.operator.plan(DeleteTopics((DeleteTopic("orders"),) * 51))
 
 
-@pytest.mark.parametrize("owner", [ConfigOwner.broker(1), ConfigOwner.all_brokers()])
-@pytest.mark.parametrize("key", ["log.retention.ms", "log.retention.bytes", "log.cleanup.policy"])
-async def test_plan_warns_that_changing_broker_retention_can_permanently_delete_records(
-    stage: Stage, owner: ConfigOwner, key: str
-) -> None:
-    plan = await stage.operator.plan(AlterConfig(owner, {key: "5"}))
-    assert any(warning.startswith(f"{key}: ") and "permanently" in warning for warning in plan.warnings)
-
-
 async def test_plan_to_unregister_a_broker_warns_that_it_would_need_a_restart_to_rejoin(stage: Stage) -> None:
     InMemoryCluster(stage.admin)
     stage.operator.snapshot = lambda: ClusterSnapshot(topics=TopicMap.of([topic("held", 4, brokers=(9,))]))
@@ -452,5 +443,5 @@ async def test_progress_claims_acceptance_only_after_a_response(stage, name, is_
     EXAMPLES[name].prepare(stage.admin)
     plan, reports = await stage.operator.plan(EXAMPLES[name].change), []
     stage.admin.link.breaks = {REQUESTS[name]} if is_lost else set()
-    await stage.operator.apply(plan, typed="yes", report=reports.append)
+    await stage.operator.apply(plan, typed=plan.confirmation.expected, report=reports.append)
     assert reports[-1].stage is (ChangeStage.LOST if is_lost else ChangeStage.WAITING)

@@ -286,6 +286,8 @@ async def test_plan_names_the_partitions_whose_isr_is_below_the_new_min_isr(
 ) -> None:
     if inherits:
         await executor.apply(await executor.plan(AlterConfig(ORDERS, deletes=(MIN_ISR,))), typed="yes")
+    else:
+        await executor.apply(await executor.plan(AlterConfig(ORDERS, {MIN_ISR: "1"})), typed="yes")
     degrade(admin, 2, (2,))
     plan = await executor.plan(AlterConfig(owner, {MIN_ISR: value}))
-    assert any("orders-0 will reject" in warning for warning in plan.warnings) is warns
+    assert any("orders-0 will reject" in harm.sentence for harm in plan.harms) is warns

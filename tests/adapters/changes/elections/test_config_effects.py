@@ -3,19 +3,16 @@
 from __future__ import annotations
 
 from dataclasses import replace
-from unittest.mock import AsyncMock, Mock
+from unittest.mock import AsyncMock
 
 import pytest
 
 from ktui.adapters.changes.elections.config_effects import (
     check_min_isr_write,
-    rejected_write_warnings,
-    unclean_election_warnings,
 )
 from ktui.adapters.changes.operations.alter_config import AlterConfig, AlterConfigOperation
 from ktui.adapters.changes.topics.configs import ConfigOwner
 from ktui.adapters.client.connections.codec import ApiKey
-from ktui.adapters.client.requests.config_values import ConfigSource
 from ktui.adapters.common.errors import NoResponseError
 from tests.adapters.changes.in_memory_cluster import InMemoryCluster
 from tests.tui.builders import partition
@@ -44,76 +41,10 @@ def put(admin):
     return put
 
 
-@pytest.mark.parametrize(
-    ("leader", "isr", "min_isr", "rejects"),
-    [
-        (0, (0,), 2, True),
-        (1, (1,), 2, True),
-        (0, (0, 1), 2, False),
-        (0, (0, 1), 1, False),
-        (-1, (0,), 2, False),
-        (0, (0, 1, 2), 4, False),
-        (1, (0, 1, 2), 4, False),
-    ],
-)
-async def test_only_an_online_partition_that_lacks_replicas_starts_to_reject_writes(
-    admin, put, leader, isr, min_isr, rejects
-) -> None:
-    warnings = await rejected_write_warnings(admin, put(leader, isr), min_isr)
-    assert ["a-0 will reject" in text for text in warnings] == [True] * rejects
-
-
-@pytest.mark.parametrize(
-    ("configs", "rejects"),
-    [
-        ({MIN_ISR: Mock(source=ConfigSource.TOPIC)}, False),
-        ({MIN_ISR: Mock(source=ConfigSource.DEFAULT)}, True),
-        ({MIN_ISR: Mock(source=ConfigSource.UNKNOWN)}, True),
-        (TIMEOUT, True),
-    ],
-)
-async def test_only_a_known_override_shields_a_topic_from_the_default(
-    admin, put, monkeypatch, configs, rejects
-) -> None:
-    put(0, (0,))
-    monkeypatch.setattr(type(admin.client), "configs_of_topics", AsyncMock(return_value={"a": configs}))
-    monkeypatch.setattr(type(admin.client), "topic_names", listing := AsyncMock(return_value=["a"]))
-    assert bool(await rejected_write_warnings(admin, ALL, 2)) is rejects
-    listing.assert_called_once_with(
-        only_degraded=True
-    )  # Describing every topic would be slow on a large cluster.
-
-
-@pytest.mark.parametrize(("leader", "isr"), [(-1, (0,)), (-1, (0, 1, 2)), (0, (0,)), (1, (1,))])
-async def test_unclean_elections_concern_only_offline_partitions(admin, put, leader, isr) -> None:
-    warnings = await unclean_election_warnings(admin, put(leader, isr))
-    assert ["a-0" in text for text in warnings] == [True] * (leader == -1)
-
-
 async def test_unreadable_metadata_is_not_taken_for_a_healthy_cluster(admin) -> None:
     admin.describe_topics = admin.link.versions = AsyncMock(side_effect=TIMEOUT)
-    warnings = (*await unclean_election_warnings(admin, ALL), *await rejected_write_warnings(admin, ALL, 2))
-    assert ["unknown" in text for text in warnings] == [True, True]
     _, (refusal,) = await check_min_isr_write(admin, ALL, is_overridden=False)
     assert "timed out" in refusal.sentence
-
-
-@pytest.mark.parametrize(
-    ("owner", "value", "is_checked"),
-    [
-        (ALL, "2", True),
-        (ALL, "3", True),
-        (ALL, "1", False),
-        (ALL, "x", False),
-        (ConfigOwner.broker(1), "2", False),
-    ],
-)
-async def test_isrs_are_checked_only_if_a_leader_alone_is_too_few(
-    admin, operator_of, owner, value, is_checked
-) -> None:
-    admin.describe_topics = AsyncMock(side_effect=TIMEOUT)
-    plan = await operator_of().plan(AlterConfig(owner, {MIN_ISR: value}))
-    assert ("current ISRs" in " ".join(plan.warnings)) is is_checked
 
 
 @pytest.mark.parametrize("leader", [-1, 0, 1])

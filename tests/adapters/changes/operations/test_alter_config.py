@@ -8,6 +8,7 @@ from unittest.mock import AsyncMock
 import pytest
 
 from ktui.adapters.changes.change import YES
+from ktui.adapters.changes.configs import state
 from ktui.adapters.changes.executor import ChangeExecutor
 from ktui.adapters.changes.operations import alter_config
 from ktui.adapters.changes.operations.alter_config import AlterConfig
@@ -30,7 +31,6 @@ from ktui.adapters.common.errors import (
 from tests.adapters.changes.audit_lines import Make
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.in_memory_cluster import InMemoryCluster, with_orders
-from tests.support.decoded import decoded
 
 
 @pytest.mark.parametrize(
@@ -48,51 +48,6 @@ async def test_plan_has_no_warning_for_longer_retention_or_for_disabling_unclean
     with_orders(admin)
     InMemoryCluster(admin)
     assert (await operator_of().plan(AlterConfig(owner, {key: value}))).warnings == ()
-
-
-@pytest.mark.parametrize(
-    ("owner", "key", "value", "limit"),
-    [
-        (ConfigOwner.topic("orders"), "retention.ms", "7", "older than 7ms will be"),
-        (ConfigOwner.topic("orders"), "retention.ms", "518400000", "older than 6d will be"),
-        (
-            ConfigOwner.topic("orders"),
-            "retention.bytes",
-            "5000000",
-            "beyond 5,000,000 bytes per partition will be",
-        ),
-        (ConfigOwner.all_brokers(), "log.retention.hours", "36", "older than 36h will be"),
-    ],
-)
-async def test_retention_warning_states_the_new_limit_with_its_unit(
-    admin: FakeAdmin, operator_of: Make, owner: ConfigOwner, key: str, value: str, limit: str
-) -> None:
-    with_orders(admin)
-    InMemoryCluster(admin, topics={"orders": {"retention.bytes": "-1"}})
-    (warning,) = (await operator_of().plan(AlterConfig(owner, {key: value}))).warnings
-    assert limit in warning
-
-
-async def test_plan_to_lower_cluster_wide_retention_warns_that_protected_topics_are_affected(
-    admin: FakeAdmin, operator_of: Make
-) -> None:
-    InMemoryCluster(admin)
-    operator = operator_of(ConnectionConfig(protected_topics=("pay*", "audit")))
-    everyone = ConfigOwner.all_brokers()
-    warnings = (await operator.plan(AlterConfig(everyone, {"log.retention.ms": "5"}))).warnings
-    assert warnings[-1].startswith("This also applies to protected topics (pay*, audit)")
-    assert (await operator.plan(AlterConfig(everyone, {"num.io.threads": "5"}))).warnings == ()
-
-
-async def test_retention_change_on_a_compact_only_topic_has_no_warning(
-    admin: FakeAdmin, operator_of: Make
-) -> None:
-    with_orders(admin)
-    InMemoryCluster(admin, topics={"orders": {"cleanup.policy": "compact"}})
-    orders = ConfigOwner.topic("orders")
-    assert (await operator_of().plan(AlterConfig(orders, {"retention.ms": "5"}))).warnings == ()
-    both = AlterConfig(orders, {"retention.ms": "5", "cleanup.policy": "compact,delete"})
-    assert len((await operator_of().plan(both)).warnings) == 2
 
 
 async def test_cluster_wide_config_plan_does_not_mistake_a_broker_override_for_the_current_value(
@@ -175,7 +130,7 @@ async def test_config_change_outcome_is_unknown_after_a_lost_response_if_the_old
             admin.link.breaks.clear()
 
     with pytest.raises(UnknownOutcomeError, match="It is unknown whether orders was changed"):
-        await operator.apply(plan, typed="yes", report=recover)
+        await operator.apply(plan, typed="orders", report=recover)
     assert cluster.topics["orders"] == {"retention.ms": "604800000"}
 
 
@@ -221,29 +176,15 @@ async def test_plan_warns_if_the_resulting_min_isr_equals_or_exceeds_the_replica
     InMemoryCluster(admin)
     synonyms = (ConfigSynonym(key, "9", ConfigSource.TOPIC), ConfigSynonym(key, value, ConfigSource.STATIC))
     config = ConfigValue(key, "9", ConfigSource.TOPIC, False, False, synonyms=synonyms)
-    monkeypatch.setattr(alter_config, "read_configs", AsyncMock(return_value={key: config}))
+    monkeypatch.setattr(
+        state,
+        "read_configs",
+        AsyncMock(side_effect=lambda _, owner, **__: {key: config} if owner == orders else {}),
+    )
     for change in (AlterConfig(orders, {key: value}), AlterConfig(orders, deletes=(key,))):
         plan = await operator_of().plan(change)
         assert f"→ {value}" in plan.facts[0]
         assert {"equals", "exceeds"} & set(plan.warnings[0].split()) == verbs
-
-
-@pytest.mark.parametrize(
-    ("key", "is_unknown"),
-    [
-        ("log.retention.mss", True),
-        ("cordoned.log.dirs", True),
-        ("log.retention.bytes", False),
-        ("replica.alter.log.dirs.io.max.bytes.per.second", False),
-        ("listener.name.internal.max.connections", False),
-    ],
-)
-async def test_plan_warns_about_a_config_that_the_broker_does_not_know(
-    admin: FakeAdmin, operator_of: Make, key: str, *, is_unknown: bool
-) -> None:
-    InMemoryCluster(admin)
-    plan = await operator_of().plan(AlterConfig(ConfigOwner.broker(1), {key: "5"}))
-    assert any(f"does not list {key}" in warning for warning in plan.warnings) is is_unknown
 
 
 async def test_plan_names_the_brokers_that_override_a_cluster_wide_default(
@@ -287,7 +228,8 @@ def report(monkeypatch):
     def report(key, value, source, *, is_read_only=False) -> None:
         configs[key] = ConfigValue(key, value, ConfigSource(source), value is None, is_read_only)
 
-    monkeypatch.setattr(alter_config, "read_configs", AsyncMock(side_effect=lambda *_, **__: dict(configs)))
+    for module in (alter_config, state):
+        monkeypatch.setattr(module, "read_configs", AsyncMock(side_effect=lambda *_, **__: dict(configs)))
     return report
 
 
@@ -475,39 +417,6 @@ async def test_one_broker_does_not_stand_for_all(stage, report, source, old) -> 
     )
 
 
-@pytest.mark.parametrize(("default", "warns"), [({}, True), ({"log.retention.bytes": "5"}, False)])
-async def test_larger_default_is_compared_with_the_previous_default_only(
-    stage, report, default, warns, monkeypatch
-) -> None:
-    report("log.retention.bytes", "5", "broker-default" if default else "static")
-    monkeypatch.setattr(alter_config, "_read_each_broker", AsyncMock(return_value={1: {}}))
-    monkeypatch.setattr(alter_config, "inheritor_warnings", AsyncMock(return_value=[]))
-    assert (
-        "log.retention.bytes: " in await stage.warnings(AlterConfig(ALL, {"log.retention.bytes": "9"}))
-    ) is warns
-
-
-@pytest.mark.parametrize(
-    ("name", "setting", "is_prompted"),
-    [
-        (INDEX, "retention.ms=5", True),
-        (INDEX, "max.message.bytes=5", False),
-        ("Orders", "retention.ms=5", False),
-        ("orders", "retention.ms=5", False),
-        ("orders", "remote.storage.enable=false", True),
-    ],
-)
-async def test_only_a_risk_to_remote_records_needs_a_prompt(
-    stage, report, name, setting, is_prompted
-) -> None:
-    name, (key, value) = decoded(name), setting.split("=")
-    stage.admin.put(name, ((1,),))
-    report(key, "true" if value == "false" else "9", "topic")
-    plan = await stage.plan(AlterConfig(ConfigOwner.topic(name), {key: value}))
-    assert plan.confirmation.is_prompted is is_prompted
-    assert ("every tiered topic" in " ".join(plan.warnings)) is (is_prompted and name == INDEX)
-
-
 @pytest.mark.parametrize(
     ("tiering", "key", "warns"),
     [
@@ -521,6 +430,7 @@ async def test_index_of_tiered_storage_inherits_only_the_size_limit(
     stage, report, tiering, key, warns
 ) -> None:
     report("remote.log.storage.system.enable", tiering, "static")
+    report(key, "9", "static")
     text = await stage.warnings(AlterConfig(BROKER, {key: "5"}))
     assert (INDEX in text, "protected" in text) == (warns, False)
 

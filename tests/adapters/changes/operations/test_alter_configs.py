@@ -48,7 +48,7 @@ async def test_bulk_config_change_updates_all_topics_in_one_request(
         "payments   retention.ms   1s (topic) → 1d",
         "refunds   retention.ms   7d (default) → 1d",
     )
-    assert plan.warnings == ("refunds: retention.ms: Records older than 1d will be permanently deleted.",)
+    assert plan.warnings == ()
     assert plan.undo == (
         "this can permanently delete records: "
         "ktui config set --topic orders --topic payments retention.ms=1000; "
@@ -172,14 +172,14 @@ def test_bulk_change_needs_one_value_for_some_topics(values) -> None:
 
 
 @pytest.mark.parametrize(
-    ("name", "is_internal", "is_prompted"),
+    ("name", "is_internal", "is_index"),
     [("a", False, False), ("a", True, False), ("__remote_log_metadata", False, True)],
 )
-async def test_one_special_topic_guards_the_whole_change(stage, name, is_internal, is_prompted) -> None:
+async def test_one_special_topic_guards_the_whole_change(stage, name, is_internal, is_index) -> None:
     stage.admin.put(name, ((1,),) * 3, is_internal=is_internal)
     plan = await stage.plan(build_config_change([OWNERS[0], ConfigOwner.topic(name)], {"retention.ms": "5"}))
     assert [each.guard for each in plan.refusals] == [GuardName.INTERNAL] * is_internal
-    assert (plan.confirmation.is_prompted, plan.impact.partitions) == (is_prompted, 5)
+    assert ("every tiered topic" in str(plan.harms), plan.impact.partitions) == (is_index, 5)
     assert plan.undo.startswith("ktui config set")
 
 
@@ -193,5 +193,5 @@ async def test_hidden_values_can_be_replaced_but_not_restored(operator_of, clust
     plan = await operator_of().plan(build_config_change(OWNERS, DAY))
     assert "unknown for orders, payments," in plan.undo
     assert plan.undo.endswith("config delete --topic refunds retention.ms")
-    outcome = await operator_of().apply(plan, typed="yes")
+    outcome = await operator_of().apply(plan, typed="3 topics")
     assert (outcome.is_done, outcome.notes) == (True, ())

@@ -26,9 +26,6 @@ TIERED = "remote.storage.enable"
 @pytest.mark.parametrize(
     ("owner", "key", "old", "risky", "harmless"),
     [
-        (TOPIC, TIERED, "true", "FALSE", " True"),
-        (TOPIC, "retention.bytes", "-1", "5000", "-1"),
-        (TOPIC, "retention.bytes", "-2", "5000", "-3"),
         (TOPIC, "segment.bytes", "2000000", "1048576", "3000000"),
         (TOPIC, "segment.jitter.ms", "5", "6", "0"),
         (TOPIC, "min.compaction.lag.ms", "1000", "0", "2000"),
@@ -36,7 +33,7 @@ TIERED = "remote.storage.enable"
         (TOPIC, "message.timestamp.type", "LogAppendTime", "CreateTime", "LogAppendTime"),
         (BROKER, "log.message.timestamp.before.max.ms", "1000", "1", "1001"),
         (BROKER, "log.cleaner.delete.retention.ms", "1000", "1", "1000"),
-        (BROKER, "listener.name.client.max.connections", "100", "0", "200"),
+        (BROKER, "listener.name.client.max.connections", "100", "1", "200"),
         (BROKER, "listener.name.ssl.ssl.client.auth", "none", "required", "none"),
         (BROKER, "listener.name.client.scram-sha-256.sasl.jaas.config", "a", "b", "a"),
     ],
@@ -59,8 +56,10 @@ async def test_plan_warns_if_a_high_risk_config_is_set_to_a_dangerous_value_or_d
 
 
 @pytest.mark.parametrize("topics", [["orders"], ["others", "orders"]])
-@pytest.mark.parametrize(("is_terminal", "typed"), [(True, "n"), (True, None), (True, "Y"), (False, None)])
-async def test_disabling_tiered_storage_requires_confirmation_in_an_interactive_session(
+@pytest.mark.parametrize(
+    ("is_terminal", "typed"), [(True, "y"), (True, None), (True, "expected"), (False, None)]
+)
+async def test_disabling_tiered_storage_requires_the_name(
     admin: FakeAdmin,
     operator_of: Make,
     monkeypatch: pytest.MonkeyPatch,
@@ -71,9 +70,11 @@ async def test_disabling_tiered_storage_requires_confirmation_in_an_interactive_
     with_orders(admin)
     cluster = InMemoryCluster(admin, topics={"orders": {TIERED: "true"}, "others": {TIERED: "false"}})
     monkeypatch.setattr(run_change, "is_interactive", lambda: is_terminal)
-    monkeypatch.setattr(run_change, "prompt_line", AsyncMock(return_value=typed))
+    expected = "orders" if len(topics) == 1 else "2 topics"
+    answer = expected if typed == "expected" else typed
+    monkeypatch.setattr(run_change, "prompt_line", AsyncMock(return_value=answer))
     change = build_config_change([*map(ConfigOwner.topic, topics)], {TIERED: "false"})
-    if is_terminal and typed != "Y":
+    if answer != expected:
         with pytest.raises(GuardError):
             await run_change.execute_change(operator_of(), change)
         assert cluster.topics["orders"] == {TIERED: "true"}

@@ -62,7 +62,7 @@ def report(admin, capsys):
         "topic alter orders --partitions 3",
         "topic delete orders --confirm orders --if-exists",
         "config set --topic orders retention.ms=5000",
-        "config set --topic orders --topic others retention.ms=1000",
+        "config set --topic orders --topic others retention.ms=30d",
         "config delete --topic orders retention.ms",
         "group reset billing --to-offset 5 --execute",
     ],
@@ -199,7 +199,7 @@ def test_moving_replica_does_not_count_toward_the_replication_factor(
 
 def test_effect_of_deleting_an_unlisted_broker_config_is_unknown(report):
     typo = report("config delete --broker 1 log.cleaner.thread")
-    assert (typo.changed, "does not list" in typo.text, "Changed" in typo.text) == (None, True, False)
+    assert (typo.changed, "No broker lists" in typo.text, "Changed" in typo.text) == (None, True, False)
     assert report("config delete --broker 1 log.cleaner.thread sasl.password").changed is True
 
 

@@ -52,8 +52,6 @@ def cluster(admin) -> Cluster:
         ("4.4", AlterConfig(ALL, {MIN_ISR: "2"}), "Not checked", ["denied"]),
         ("3.6", AlterConfig(ALL, deletes=(MIN_ISR,)), "always fail", ["one"]),
         ("3.6", AlterConfig(ConfigOwner.broker(2), {MIN_ISR: "3"}), "always fail", ["two"]),
-        ("4.4", AlterConfig(ALL, {"log.retention.ms": "5"}), "deleted", ["one, three"]),
-        ("4.4", AlterConfig(ALL, deletes=("log.retention.ms",)), "deleted", []),
         ("4.4", AlterConfig(ALL, {"num.io.threads": "9"}), "", []),
     ],
 )
@@ -71,25 +69,6 @@ async def test_unreadable_topics_are_reported_and_block_nothing(admin, operator_
     assert (plan.refusals, "could not be checked" in plan.warnings[0]) == ((), True)
 
 
-@pytest.mark.parametrize(
-    ("third_hours", "is_risky"), [("168", False), ("721", True), ("-1", True), (None, True)]
-)
-async def test_longer_default_retention_is_harmless_only_if_every_broker_shows_it(
-    cluster, operator_of, monkeypatch, third_hours, is_risky
-) -> None:
-    hours, described = {"1": "168", "2": "720", "3": third_hours}, cluster._described
-
-    def with_hours(resource):
-        result = described(resource)
-        if value := hours.get(resource.resource_name):
-            result["configs"].append({"name": "log.retention.hours", "value": value, "config_source": 4})
-        return result
-
-    monkeypatch.setattr(cluster, "_described", with_hours)
-    plan = await operator_of().plan(AlterConfig(ALL, {"log.retention.ms": str(720 * 3_600_000)}))
-    assert any(text.startswith("log.retention.ms") for text in plan.warnings) == is_risky
-
-
 @pytest.mark.parametrize(("retention", "topics"), [("2592000000", ["stranded"]), ("-1", [])])
 async def test_new_default_is_not_vouched_for_on_a_broker_that_is_down(admin, operator_of, retention, topics):
     admin.put("stranded", ((1, 9),))
@@ -100,8 +79,8 @@ async def test_new_default_is_not_vouched_for_on_a_broker_that_is_down(admin, op
 async def test_warning_counts_the_topics_that_it_does_not_name(admin, operator_of) -> None:
     for name in "abcde":
         admin.put(name, ((1,),))
-    plan = await operator_of().plan(AlterConfig(ALL, {"log.retention.ms": "5"}))
-    assert any(text.startswith("a, b, c, d, e and 2 more: ") for text in plan.warnings)
+    plan = await operator_of().plan(AlterConfig(ALL, {"message.max.bytes": "500"}))
+    assert any(text.startswith("a, b, c, d, e and 4 more: ") for text in plan.warnings)
 
 
 @pytest.mark.parametrize(("key", "warns"), [("log.retention.bytes", True), ("message.max.bytes", False)])
@@ -110,7 +89,7 @@ async def test_index_of_tiered_storage_is_named_if_it_would_lose_records(
 ) -> None:
     admin.put("__remote_log_metadata", ((1,),))
     plan = await operator_of().plan(AlterConfig(ALL, {key: "5"}))
-    assert ("every tiered topic" in " ".join(plan.warnings)) is warns
+    assert ("every tiered topic" in str(plan.harms)) is warns
 
 
 async def test_fallback_of_a_deleted_default_is_read_with_its_synonyms(admin, operator_of) -> None:
