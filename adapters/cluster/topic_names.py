@@ -12,14 +12,13 @@ from collections.abc import Iterable
 from typing import Final
 
 MAX_LENGTH: Final = 249
+METADATA_TOPIC: Final = "__cluster_metadata"
 OFFSETS_TOPIC: Final = "__consumer_offsets"
 TRANSACTION_TOPIC: Final = "__transaction_state"
 SHARE_STATE_TOPIC: Final = "__share_group_state"
 REMOTE_METADATA_TOPIC: Final = "__remote_log_metadata"
 """The index of tiered storage. Brokers treat it as an ordinary topic."""
-INTERNAL_TOPICS: Final = frozenset(
-    {OFFSETS_TOPIC, TRANSACTION_TOPIC, SHARE_STATE_TOPIC, "__cluster_metadata"}
-)
+INTERNAL_TOPICS: Final = frozenset({OFFSETS_TOPIC, TRANSACTION_TOPIC, SHARE_STATE_TOPIC, METADATA_TOPIC})
 """The topics that only brokers may write."""
 KAFKA_TOPICS: Final = INTERNAL_TOPICS | {REMOTE_METADATA_TOPIC}
 """The topics that belong to Kafka rather than to an application."""

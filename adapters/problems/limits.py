@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
+from dataclasses import replace
 from fnmatch import fnmatchcase
 from typing import Final
 
@@ -47,6 +48,17 @@ class ProblemLimits:
     def ignores_key(self, key: str) -> bool:
         """Return whether an ignore pattern matches this problem key."""
         return any(fnmatchcase(key, pattern) for pattern in self.ignore)
+
+    def accepts_outage(self, topic: str) -> bool:
+        """Return whether the user accepts that a restart interrupts this topic.
+
+        Ignoring the whole kind is not enough: it only silences a note, and names no topic.
+        """
+        return self.ignores_key(f"{ProblemKind.ONE_COPY}:{topic}")
+
+    def with_accepted_outages(self, topics: Iterable[str]) -> ProblemLimits:
+        """Return limits that also accept the outage of the topics that match these patterns."""
+        return replace(self, ignore=(*self.ignore, *(f"{ProblemKind.ONE_COPY}:{each}" for each in topics)))
 
     def ignores_selectively(self, *kinds: ProblemKind) -> bool:
         """Return whether only some problems of these kinds are ignored.

@@ -34,7 +34,7 @@ async def fetch_eligible_replicas(
             topic
             for verdict in judgement.verdicts
             for reason in verdict.blocks
-            if reason.kind is ReasonKind.OFFLINE
+            if reason.kind is ReasonKind.OFFLINE and not reason.is_unavoidable
             for topic, _ in reason.by_topic
         }
     )[:MAX_ELR_TOPICS]

@@ -10,6 +10,7 @@ from typing import Final
 from ktui.adapters.cluster.broker_shares import EMPTY_SHARE
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, Mode
 from ktui.adapters.cluster.problems.node_states import NodeCondition, brokers_in
+from ktui.adapters.problems.limits import NO_LIMITS, ProblemLimits
 from ktui.adapters.safe_to_stop.majority import CONTROLLERS_UNKNOWN, ControllerQuorum, controller_quorum
 from ktui.adapters.safe_to_stop.model import (
     MissingEvidence,
@@ -20,6 +21,7 @@ from ktui.adapters.safe_to_stop.model import (
     StopVerdict,
     UnsafeReason,
 )
+from ktui.adapters.safe_to_stop.outages import split_outages
 from ktui.adapters.safe_to_stop.preconditions import (
     VERIFIED,
     Blocks,
@@ -40,12 +42,14 @@ def assess_stop(
     answering: Collection[int] | None = None,
     margin: int = 0,
     evidence: ProbeResults | None = None,
+    limits: ProblemLimits = NO_LIMITS,
 ) -> StopAssessment:
     """Assess whether these nodes may be stopped together or, if `nodes` is None, whether each may be stopped alone.
 
     `answering` are the brokers that respond now. `margin` is the number of in-sync replicas to keep above min
-    ISR, where a topic has enough. Without `answering` and `evidence`, the result is a preview from the
-    snapshot: its blocks are real, but a yes must be confirmed by a `StopCheck` before it is shown.
+    ISR, where a topic has enough. `limits` names the topics whose outage is accepted. Without `answering` and
+    `evidence`, the result is a preview from the snapshot: its blocks are real, but a yes must be confirmed by a
+    `StopCheck` before it is shown.
     """
     controllers = controller_quorum(snapshot)
     known = node_ids(snapshot)
@@ -60,7 +64,7 @@ def assess_stop(
     # During a controller election, no node reports who the controllers are.
     unknown_blocks = (controllers.general or CONTROLLERS_UNKNOWN,)
     verdicts += [StopVerdict(node, NodeRole.CONTROLLER, unknown_blocks) for node in requested - known]
-    verdicts += _assess_running_nodes(snapshot, controllers, stop_of, answering, margin, evidence)
+    verdicts += _assess_running_nodes(snapshot, controllers, stop_of, answering, margin, evidence, limits)
     verdicts.sort(key=lambda verdict: (verdict.role is NodeRole.CONTROLLER, verdict.id))
     return StopAssessment(tuple(verdicts), nodes is not None)
 
@@ -72,11 +76,9 @@ def _assess_running_nodes(
     responsive: Collection[int] | None,
     margin: int,
     evidence: ProbeResults | None,
+    limits: ProblemLimits,
 ) -> Iterator[StopVerdict]:
-    """Yield a verdict for each running node by checking every precondition.
-
-    `stop_of` maps a node to all nodes that stop with it.
-    """
+    """Yield a verdict for each running node. `stop_of` maps a node to all nodes that stop with it."""
     up = frozenset(broker.id for broker in snapshot.brokers if broker.state is BrokerState.UP)
     responding = up if responsive is None else up.intersection(responsive)
     survey = StopSurvey(stop_of, responding, margin)
@@ -102,11 +104,13 @@ def _assess_running_nodes(
             if controllers.general is None and (lost := controllers.majority_loss(stop)) is not None:
                 node_harms.append(lost)
         avoidable = (reason for reason, is_unavoidable in node_harms if not is_unavoidable)
+        outages = (reason for reason, is_unavoidable in node_harms if is_unavoidable)
+        unaccepted, accepted = split_outages(outages, snapshot, limits)
         yield StopVerdict(
             id=node,
             role=_node_role(snapshot, controllers, node),
-            blocks=sort_by_severity(chain(avoidable, *checks.values())),
-            warnings=sort_by_severity(reason for reason, is_unavoidable in node_harms if is_unavoidable),
+            blocks=sort_by_severity(chain(avoidable, unaccepted, *checks.values())),
+            warnings=sort_by_severity(accepted),
             leaders=snapshot.shares.get(node, EMPTY_SHARE).leaders,
             one_from_refusing=survey.one_from_refusing[node],
             one_from_offline=survey.one_from_offline[node],

@@ -44,9 +44,7 @@ class MissingEvidence(StrEnum):
     BROKERS = "brokers"
     """Some live brokers do not respond to ktui."""
     MINIMUM = "minimum"
-    """The `min.insync.replicas` of some topics. It blocks a stop if a replica is already missing, and otherwise
-    warns.
-    """
+    """The `min.insync.replicas` of some topics."""
     TOPICS = "topics"
     """There are, or may be, topics that the principal cannot describe."""
     CONTROLLERS = "controllers"
@@ -83,7 +81,7 @@ class Precondition(StrEnum):
     REASSIGNMENTS = "reassignments"
     """No reassignment is adding a replica to the broker."""
     PARTITIONS = "partitions"
-    """No partition goes offline or below min ISR, except those in the warnings."""
+    """No partition goes offline or below min ISR, except those whose outage is accepted."""
 
 
 class PreconditionStatus(StrEnum):
@@ -153,6 +151,8 @@ class UnsafeReason:
     """The running controllers that would keep the quorum's majority if they were added to the voters."""
     awaits_response: bool = False
     """Whether a broker in `waits_for` does not respond to ktui. Kafka may list it as in sync."""
+    is_unavoidable: bool = False
+    """Whether the harm occurs, or may occur, on every restart. Only then can the user accept it."""
 
     @property
     def precondition(self) -> Precondition:
@@ -175,7 +175,9 @@ class UnsafeReason:
     def is_inconclusive(self) -> bool:
         """Return whether evidence is missing without any sign of a fault in the cluster."""
         has_symptom = self.is_so_now or self.unseen in _SYMPTOMS
-        return self.kind is ReasonKind.UNKNOWN and (self.is_permanent or not has_symptom)
+        return self.kind is ReasonKind.UNKNOWN and (
+            self.is_permanent or self.is_unavoidable or not has_symptom
+        )
 
     @property
     def partitions(self) -> Iterator[tuple[str, int]]:
@@ -192,7 +194,7 @@ class StopVerdict:
     blocks: tuple[UnsafeReason, ...] = ()
     """The reasons that block the stop, worst first. Waiting usually clears them."""
     warnings: tuple[UnsafeReason, ...] = ()
-    """The harm that occurs on every restart of this node."""
+    """The unavoidable outages that the user has accepted."""
     leaders: int = 0
     """The number of partitions that the node leads now, which other brokers would take over."""
     one_from_refusing: int = 0
@@ -212,6 +214,22 @@ class StopVerdict:
     def may_stop(self) -> bool:
         """Return whether nothing blocks the stop."""
         return not self.blocks
+
+    @property
+    def has_avoidable_blocks(self) -> bool:
+        """Return whether the stop would be blocked even if the user accepted every unavoidable outage."""
+        return not all(reason.is_unavoidable for reason in self.blocks)
+
+    @property
+    def outages(self) -> tuple[UnsafeReason, ...]:
+        """Return the harm that occurs on every restart of this node, whether or not it is accepted."""
+        return (*(reason for reason in self.blocks if reason.is_unavoidable), *self.warnings)
+
+    def is_worse_than(self, other: StopVerdict) -> bool:
+        """Return whether only this verdict blocks the stop, or only this one has avoidable blocks."""
+        return (other.may_stop and not self.may_stop) or (
+            self.has_avoidable_blocks and not other.has_avoidable_blocks
+        )
 
     @property
     def answer(self) -> StopAnswer:

@@ -35,6 +35,7 @@ from ktui.adapters.cluster.topics import Topic, TopicMap
 from ktui.adapters.common.errors import AdapterError, AuthorizationError, NoResponseError, NotSupportedError
 from ktui.adapters.common.steps import run_steps
 from ktui.adapters.polling.shared_addresses import SharedAddress, find_shared_addresses
+from ktui.adapters.problems.limits import NO_LIMITS, ProblemLimits
 from ktui.adapters.safe_to_stop.catching_up import ReplicaGaps, measure_replica_gaps, with_catch_up_estimates
 from ktui.adapters.safe_to_stop.eligible import fetch_eligible_replicas, with_eligible
 from ktui.adapters.safe_to_stop.failed_replicas import without_failed_replicas
@@ -119,11 +120,12 @@ class StopCheck:
         nodes: Collection[int] | None,
         *,
         margin: int = 0,
+        limits: ProblemLimits = NO_LIMITS,
         timeout_s: float,
         probes: StopProbes | None = None,
         polls_controllers: bool = False,
     ) -> None:
-        """Create the check. `snapshot` returns the latest snapshot. See `assess_stop` for `nodes` and `margin`.
+        """Create the check. `snapshot` returns the latest snapshot. See `assess_stop` for the other arguments.
 
         `polls_controllers` means that the user named the controllers, so the snapshot has a quorum even if no
         broker describes it.
@@ -134,6 +136,7 @@ class StopCheck:
         self._snapshot: Final = snapshot
         self._nodes: Final = nodes
         self._margin: Final = margin
+        self._limits: Final = limits
         self._timeout_s: Final = timeout_s
         self._last: StopAssessment | None = None
         self._last_at = 0.0
@@ -171,7 +174,13 @@ class StopCheck:
             snapshot = replace(snapshot, mode=Mode.MIGRATING)
         snapshot, refusal = await self._with_quorum(snapshot)
         assessment = await asyncio.to_thread(
-            assess_stop, snapshot, self._nodes, answering=responding, margin=self._margin, evidence=evidence
+            assess_stop,
+            snapshot,
+            self._nodes,
+            answering=responding,
+            margin=self._margin,
+            evidence=evidence,
+            limits=self._limits,
         )
         for each in shared:
             assessment = _with_shared_address(assessment, each)
@@ -180,7 +189,7 @@ class StopCheck:
         if not assessment.may_stop:
             client = KafkaClient(self._pool, timeout_s=self._timeout_s)
             assessment = await without_failed_replicas(client, snapshot.topics, assessment)
-        if assessment.may_stop:
+        if not any(verdict.has_avoidable_blocks for verdict in assessment.verdicts):
             self._gaps = None
             return assessment
         eligible = await fetch_eligible_replicas(self._pool, assessment, self._timeout_s)
@@ -267,11 +276,11 @@ def _with_quorum_refusal(assessment: StopAssessment, refusal: str) -> StopAssess
 
 def as_unconfirmed(verdict: StopVerdict) -> StopVerdict:
     """Return the verdict with its yes withheld, for a running node that has not been checked twice."""
-    if verdict.is_away or not verdict.may_stop:
+    if verdict.is_away or verdict.has_avoidable_blocks:
         return verdict
     if verdict.role is NodeRole.CONTROLLER:
-        return replace(verdict, blocks=(CONTROLLERS_UNKNOWN,))
-    return replace(verdict, blocks=unverified_blocks(MissingEvidence.CONFIRMATION))
+        return replace(verdict, blocks=(CONTROLLERS_UNKNOWN, *verdict.blocks))
+    return replace(verdict, blocks=(*unverified_blocks(MissingEvidence.CONFIRMATION), *verdict.blocks))
 
 
 def confirm_verdicts(before: StopAssessment, now: StopAssessment) -> StopAssessment:
@@ -281,6 +290,6 @@ def confirm_verdicts(before: StopAssessment, now: StopAssessment) -> StopAssessm
         previous = before.verdict_for(verdict.id)
         if previous is None or (previous.is_away and not verdict.is_away):
             return as_unconfirmed(verdict)
-        return previous if verdict.may_stop and not previous.may_stop else verdict
+        return previous if previous.is_worse_than(verdict) else verdict
 
     return replace(now, verdicts=tuple(map(worse, now.verdicts)))

@@ -278,15 +278,16 @@ def _awaited_nodes(waits: Sequence[Collection[int]]) -> tuple[int, ...]:
 
 def merge_reasons(reasons: Iterable[UnsafeReason]) -> tuple[UnsafeReason, ...]:
     """Merge reasons of the same kind into one, and return them worst first."""
-    grouped: dict[tuple[ReasonKind, MissingEvidence | None, bool], list[UnsafeReason]] = {}
+    grouped: dict[tuple[ReasonKind, MissingEvidence | None, bool, bool], list[UnsafeReason]] = {}
     for reason in sort_by_severity(reasons):
-        grouped.setdefault((reason.kind, reason.unseen, reason.is_so_now), []).append(reason)
+        key = (reason.kind, reason.unseen, reason.is_so_now, reason.is_unavoidable)
+        grouped.setdefault(key, []).append(reason)
     return tuple(group[0] if len(group) == 1 else _combine_reasons(group) for group in grouped.values())
 
 
 def sort_by_severity(reasons: Iterable[UnsafeReason]) -> tuple[UnsafeReason, ...]:
-    """Return the reasons sorted from most to least severe."""
-    return tuple(sorted(reasons, key=lambda reason: _SEVERITY_ORDER[reason.kind]))
+    """Return the reasons sorted from most to least severe, with the unavoidable outages last."""
+    return tuple(sorted(reasons, key=lambda reason: (reason.is_unavoidable, _SEVERITY_ORDER[reason.kind])))
 
 
 def _combine_reasons(reasons: Sequence[UnsafeReason]) -> UnsafeReason:

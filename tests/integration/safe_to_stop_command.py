@@ -4,9 +4,11 @@ from __future__ import annotations
 
 import json
 from collections.abc import Mapping
-from typing import Any
+from typing import Any, Final
 
 from tests.integration.real import Real
+
+ACCEPT_ALL: Final = ("--accept-outage", "*")
 
 
 def stop_verdicts(real: Real, *words: str) -> Mapping[int, Any]:

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import os
 import re
-import shutil
 import subprocess
 import sys
 from collections.abc import Iterator, Sequence
@@ -62,22 +61,22 @@ def run(real: Real, loop: str, nodes: Sequence[int]) -> subprocess.CompletedProc
     )
 
 
-@pytest.mark.skipif(not shutil.which("jq"), reason="jq is not installed")
 def test_rolling_restart_script_from_the_manual_causes_no_rejected_writes(five: Real, report: Report) -> None:
     (loop,) = LOOP.findall((ROOT / "docs/guide/restart-brokers.md").read_text())
     in_a_ring = [[(index + step) % 5 + 1 for step in range(3)] for index in range(PARTITIONS)]
     five.client.create("orders", assignment=in_a_ring, settings={"min.insync.replicas": "2"})
     five.client.create("alone", assignment=[[2]])
-    nodes = stop_verdicts(five, "--wait", "2m")
+    nodes = stop_verdicts(five, "--wait", "2m", "--accept-outage", "alone")
     offline = frozenset[str]().union(*(affected_partitions(node, "offline") for node in nodes.values()))
     assert (len(nodes), offline) == (8, {"alone-0"})
     order = sorted(nodes, key=lambda node: (nodes[node]["is_active_controller"], node))
     servers, processes = five.cluster.bootstrap_servers, pids(five)
 
     ran = run(five, loop, (2, 1))
-    assert (ran.stdout.split(), pids(five)) == (["false"], processes), "the loop must stop before an outage"
+    assert pids(five) == processes, "the loop must stop before an outage"
+    assert ran.stdout.startswith("broker 2: no, causes outage")
     # Accept the outage of `alone`, to compare it with the prediction.
-    loop = loop.replace(".warnings == []", ".warnings == [] or .id == 2")
+    loop = loop.replace("--margin", "--accept-outage alone --margin")
 
     with ActiveClients(servers, "orders", PARTITIONS, record_bytes=RECORD_BYTES) as clients:
         ran = run(five, loop, order)

@@ -10,7 +10,7 @@ import pytest
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import FaultAction
 from tests.integration.real import Real
-from tests.integration.safe_to_stop_command import affected_partitions, stop_verdicts
+from tests.integration.safe_to_stop_command import ACCEPT_ALL, affected_partitions, stop_verdicts
 
 pytestmark = pytest.mark.integration
 
@@ -28,15 +28,16 @@ def real(healed: Sandbox, tmp_path: Path) -> Iterator[Real]:
 
 
 def test_broker_is_reported_as_unsafe_to_stop_immediately_after_another_broker_is_killed(real: Real) -> None:
-    node = stop_verdicts(real, "1")[1]
+    assert real.ktui("broker", "safe-to-stop", "1", "--accept-outage", "stop-one").returncode == 1
+    node = stop_verdicts(real, "1", *ACCEPT_ALL)[1]
     assert node["may_stop"], node
     assert {"stop-one-0"} <= affected_partitions(node, "offline")
     assert {"stop-two-0"} <= affected_partitions(node, "refuses-writes")
     assert "stop-three-0" not in affected_partitions(node, "offline", "refuses-writes")
     real.cluster.inject_fault(FaultAction.KILL, "broker-3")
-    node = stop_verdicts(real, "1")[1]
+    node = stop_verdicts(real, "1", *ACCEPT_ALL)[1]
     assert not node["may_stop"]
     assert {"stop-three-0", "stop-two-0"} <= affected_partitions(node, "refuses-writes")
-    assert real.ktui("broker", "may-stop", "1").returncode == 1
+    assert real.ktui("broker", "may-stop", "1", *ACCEPT_ALL).returncode == 1
     real.cluster.inject_fault(FaultAction.RESTART, "broker-3")
-    assert real.done("broker", "may-stop", "1", "--wait", "2m").startswith("broker 1: yes")
+    assert real.done("broker", "may-stop", "1", "--wait", "2m", *ACCEPT_ALL).startswith("broker 1: yes")

@@ -124,7 +124,7 @@ def test_safe_to_stop_check_correctly_predicts_which_partitions_fail_when_a_brok
     topics, servers = list(random_topics()), five.cluster.bootstrap_servers
     create_topics(five, topics)
     blocks: set[str] = set()
-    warnings: set[str] = set()
+    outages: set[str] = set()
     wait_until(lambda: is_settled(five, topics), 2 * SERVER_PATIENCE_S, "all but the late copies are in sync")
     before = probe_client_impact(servers)
     assert not before.offline
@@ -149,13 +149,14 @@ def test_safe_to_stop_check_correctly_predicts_which_partitions_fail_when_a_brok
         assert after.offline == offline, broker
         assert after.refusing == refusing | (before.refusing - its_own), broker
         assert after.stalled == after.refusing, broker
-        blocks |= {reason["kind"] for reason in node["blocks"]}
-        warnings |= {reason["kind"] for reason in node["warnings"]}
+        blocks |= {reason["kind"] for reason in node["blocks"] if not reason["unavoidable"]}
+        outages |= {reason["kind"] for reason in node["blocks"] if reason["unavoidable"]}
+        assert not (node["may_stop"] and (offline or refusing)), broker
         figures = f"{len(offline)} offline and {len(refusing)} refusing writes of its {len(its_own)}, as told"
         report(f"may-stop: broker {broker} of 5 killed", figures)
         five.cluster.inject_fault(FaultAction.RESTART, f"broker-{broker}")
     assert blocks >= {"offline", "refuses-writes", "may-be-the-cure"}
-    assert warnings == {"offline", "refuses-writes"}
+    assert outages == {"offline", "refuses-writes"}
 
 
 @pytest.mark.parametrize("controllers", [3, 5])

@@ -14,7 +14,7 @@ from ktui.adapters.cluster.model import BrokerState
 from ktui.adapters.live.oneshot import open_cluster
 from ktui.adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSpec
 from tests.integration.real import Real
-from tests.integration.safe_to_stop_command import stop_verdicts
+from tests.integration.safe_to_stop_command import ACCEPT_ALL, stop_verdicts
 from tests.support.clients.independent import wait_until
 from tests.support.clusters.factory import running_sandbox
 from tests.support.live import target
@@ -52,14 +52,14 @@ def test_broker_is_not_safe_to_stop_during_a_migration_if_the_kraft_controller_i
     with running(SandboxSpec(SandboxMode.ZOOKEEPER, tmp_path / "cluster", brokers=1)) as real:
         real.client.create("orders")
         status = real.cluster.migrate()
-        assert stop_verdicts(real, "1")[1]["unverified"] == ["controller"]
+        assert stop_verdicts(real, "1", *ACCEPT_ALL)[1]["unverified"] == ["controller"]
         direct = ("-z", str(status.zookeeper), "--bootstrap-controller", str(status.bootstrap_controllers))
 
         def is_migrating() -> bool:
             return bool(json.loads(real.ktui("status", "--json", *direct).stdout)["mode"] == "migrating")
 
         wait_until(is_migrating, SERVER_PATIENCE_S, "the KRaft controller has taken over")
-        assert stop_verdicts(real, "1", "--wait", "2m", *direct)[1]["answer"] == "yes"
+        assert stop_verdicts(real, "1", "--wait", "2m", *ACCEPT_ALL, *direct)[1]["answer"] == "yes"
         real.cluster.inject_fault(FaultAction.KILL, "controller-101")
         for options in ((), direct):
-            assert not stop_verdicts(real, "1", *options)[1]["may_stop"]
+            assert not stop_verdicts(real, "1", *ACCEPT_ALL, *options)[1]["may_stop"]

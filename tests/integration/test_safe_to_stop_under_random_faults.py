@@ -23,7 +23,7 @@ from ktui.adapters.sandbox.errors import NodeFailedError
 from ktui.adapters.sandbox.spec import FaultAction, NodeState, NodeStatus, Role
 from tests.integration.fault_topologies import SEED, TOPOLOGIES
 from tests.integration.real import Real
-from tests.integration.safe_to_stop_command import affected_partitions
+from tests.integration.safe_to_stop_command import ACCEPT_ALL, affected_partitions
 from tests.support.clients import independent
 from tests.support.clients.independent import Librdkafka, becomes_true, wait_until
 from tests.support.clusters.factory import discard, new_sandbox
@@ -111,7 +111,7 @@ def check_and_stop(real: Real, chance: random.Random, partitions: Sequence[Parti
     chance.shuffle(options)
     for node, extra in zip(candidates[:VERDICTS_PER_ROUND], cycle(options)):
         action = chance.choice((FaultAction.STOP, FaultAction.KILL))
-        ran = real.ktui("broker", "may-stop", str(node.id), "--json", *extra)
+        ran = real.ktui("broker", "may-stop", str(node.id), "--json", *ACCEPT_ALL, *extra)
         verdict = json.loads(ran.stdout)["nodes"][0] if ran.stdout else {"answer": "unknown"}
         print(f"  {node.name} {extra[:1]}: {verdict} {ran.stderr}")  # noqa: T201
         assert ran.returncode == EXIT_CODES[verdict["answer"]], ran.stderr

@@ -166,6 +166,7 @@ EXAMPLES: Final[Mapping[str, tuple[str, ...]]] = {
         "ktui broker safe-to-stop 2 -p prod",
         "# In a rolling restart, wait until the next broker is safe to stop",
         "ktui broker safe-to-stop 3 --wait 30m -p prod",
+        "ktui broker safe-to-stop 3 --accept-outage 'test-*' -p prod",
         "ktui broker safe-to-stop --rack eu-west-1a -p prod",
     ),
     "broker why": (

@@ -18,14 +18,12 @@ from ktui.tui.text.sanitise import safe
 from ktui.tui.text.voter_steps import add_voter_step, replace_voter_steps
 
 
-def describe_stop_reason(reason: UnsafeReason, *, is_warning: bool = False) -> str:
+def describe_stop_reason(reason: UnsafeReason) -> str:
     """Describe the impact of a stop, such as `4 partitions of orders would be offline until broker 2 is back in
     sync`.
-
-    `is_warning` selects the wording for an impact that every restart has.
     """
-    if is_warning:
-        return _WARNINGS[reason.kind](reason)
+    if reason.is_unavoidable:
+        return _OUTAGES[reason.kind](reason)
     return _BLOCKS[reason.kind](reason)
 
 
@@ -71,7 +69,7 @@ def _blocker_formatter(impact: str) -> Callable[[UnsafeReason], str]:
     return lambda reason: f"{format_affected_partitions(reason)} would {impact}{_until_in_sync(reason)}"
 
 
-def _warning_formatter(impact: str, singular: str, plural: str) -> Callable[[UnsafeReason], str]:
+def _outage_formatter(impact: str, singular: str, plural: str) -> Callable[[UnsafeReason], str]:
     """Return a formatter for messages of the form `<partitions> would <impact> during the restart: <explanation>`."""
     return lambda reason: (
         f"{format_affected_partitions(reason)} would {impact} during the restart: "
@@ -172,11 +170,11 @@ _BLOCKS: Final[Mapping[ReasonKind, Callable[[UnsafeReason], str]]] = {
     ReasonKind.UNKNOWN: _describe_missing_evidence,
     ReasonKind.NO_MARGIN: _blocker_formatter("have fewer spare replicas than --margin requires"),
 }
-_WARNINGS: Final[Mapping[ReasonKind, Callable[[UnsafeReason], str]]] = {
-    ReasonKind.OFFLINE: _warning_formatter(
+_OUTAGES: Final[Mapping[ReasonKind, Callable[[UnsafeReason], str]]] = {
+    ReasonKind.OFFLINE: _outage_formatter(
         "be offline", "it has no other replica", "they have no other replica"
     ),
-    ReasonKind.REFUSES_WRITES: _warning_formatter(
+    ReasonKind.REFUSES_WRITES: _outage_formatter(
         "be under min ISR (no acks=all writes, no new records for consumers)",
         "min.insync.replicas requires all of its replicas",
         "min.insync.replicas requires all of their replicas",

@@ -33,20 +33,20 @@ from tests.tui.builders import NOW, broker, kraft, partition, topic, zookeeper
         ((1, 2, 3), 1, (1,), ("block offline 2 3",)),
         ((1, 2, 3), 1, (1, 2), YES),
         ((1, 2, 3), 2, (2,), ("block may-be-the-cure 1",)),
-        ((1, 2), 2, (1, 2), ("warning refuses-writes",)),
+        ((1, 2), 2, (1, 2), ("outage refuses-writes",)),
         ((1, 2), 2, (1,), ("block offline 2",)),
         ((1, 2), 2, (2,), ("block may-be-the-cure 1",)),
-        ((1,), 2, (1,), ("warning offline",)),
-        ((1, 2, 3), 3, (1, 2, 3), ("warning refuses-writes",)),
+        ((1,), 2, (1,), ("outage offline",)),
+        ((1, 2, 3), 3, (1, 2, 3), ("outage refuses-writes",)),
         ((1, 2, 3), 3, (1, 2), ("block refuses-writes 3",)),
         ((2, 3), 2, (2,), YES),
-        ((1, 2, 3), None, (1, 2, 3), ("warning unknown",)),
+        ((1, 2, 3), None, (1, 2, 3), ("outage unknown",)),
         ((1, 2, 3), None, (2, 3), ("block unknown 1",)),
         ((1, 2, 3), None, (1, 2), ("block unknown 3",)),
         ((1, 2, 3, 4, 5), 3, (1, 2, 3), ("block refuses-writes 4 5",)),
     ],
 )
-def test_safe_to_stop_check_warns_or_refuses_if_a_partition_would_go_offline_or_below_min_isr(
+def test_safe_to_stop_check_refuses_if_a_partition_would_go_offline_or_below_min_isr(
     replicas: Sequence[int], minimum: int | None, isr: Sequence[int], expected: tuple[str, ...]
 ) -> None:
     brokers = tuple(map(broker, range(1, 6)))
@@ -61,8 +61,8 @@ def test_safe_to_stop_check_warns_or_refuses_if_a_partition_would_go_offline_or_
         ((1, 2, 3), 1, (1, 2, 3), 5, YES),
         ((1, 2, 3), 2, (1, 2, 3), 1, YES),
         ((1, 2), 1, (1, 2), 1, YES),
-        ((1,), 1, (1,), 1, ("warning offline",)),
-        ((1, 2), 2, (1, 2), 1, ("warning refuses-writes",)),
+        ((1,), 1, (1,), 1, ("outage offline",)),
+        ((1, 2), 2, (1, 2), 1, ("outage refuses-writes",)),
     ],
 )
 def test_safe_to_stop_check_does_not_require_more_spare_replicas_than_the_replication_factor_allows(
@@ -74,7 +74,7 @@ def test_safe_to_stop_check_does_not_require_more_spare_replicas_than_the_replic
 def test_safe_to_stop_check_does_not_cap_min_isr_at_the_replication_factor_before_kafka_3_7() -> None:
     assert reason_summary(verdict(kraft([orders((1, 2), (2,), 3, strict=True)]))) == YES
     assert reason_summary(verdict(kraft([orders((1, 2), (1, 2), 3, strict=True)]))) == (
-        "warning refuses-writes",
+        "outage refuses-writes",
     )
 
 
@@ -85,7 +85,7 @@ def test_brokers_that_are_safe_to_stop_separately_can_be_unsafe_to_stop_together
     assert not together.may_stop
     assert together.are_together
     assert assess_stop(snapshot, (1,)).may_stop
-    assert assess_stop(snapshot).may_stop
+    assert [each.id for each in assess_stop(snapshot).verdicts if not each.may_stop] == [3]
 
 
 def test_safe_to_stop_check_counts_an_isr_member_only_if_its_broker_responds() -> None:
@@ -152,11 +152,11 @@ def test_broker_is_not_safe_to_stop_before_topic_metadata_is_loaded() -> None:
         ((0, 0.1, 9), 103, YES),
         ((0, 0.1, 9, 0.1, 0.1), 102, YES),
         ((0, 0.1, 9, 9, 0.1), 102, ("block no-majority 103 104",)),
-        ((0, 0.1), 102, ("warning no-majority",)),
-        ((0,), 101, ("warning no-majority",)),
+        ((0, 0.1), 102, ("outage no-majority",)),
+        ((0,), 101, ("outage no-majority",)),
     ],
 )
-def test_safe_to_stop_check_warns_or_refuses_if_the_quorum_would_lose_its_majority(
+def test_safe_to_stop_check_refuses_if_the_quorum_would_lose_its_majority(
     ages: tuple[float, ...], stopped: int, expected: tuple[str, ...]
 ) -> None:
     assert reason_summary(verdict(kraft([], quorum=voters(*ages)), stopped)) == expected

@@ -22,6 +22,7 @@ from ktui.adapters.cluster.model import (
     QuorumReplica,
     ReadFailure,
 )
+from ktui.adapters.problems.limits import NO_LIMITS
 from ktui.adapters.safe_to_stop.judge import assess_stop
 from ktui.adapters.safe_to_stop.preconditions import ProbeResults
 from tests.adapters.safe_to_stop.verdict_builders import orders, reason_summary, verdict, voters
@@ -130,12 +131,15 @@ def test_safe_to_stop_check_assumes_the_worst_case_if_min_isr_is_unknown(
     """Any partition that the real value would put in a warning must be in a warning too."""
     replicas, brokers = range(1, factor + 1), tuple(map(broker, range(1, 5)))
     isrs = [isr for size in replicas for isr in combinations(replicas, size)]
-    for isr, min_isr, is_strict, margin in product(isrs, range(1, 6), (False, True), (0, 1)):
+    choices = (NO_LIMITS, NO_LIMITS.with_accepted_outages(["orders"]))
+    for isr, min_isr, is_strict, margin, limits in product(isrs, range(1, 6), (False, True), (0, 1), choices):
         unread, read = (
             kraft([orders(replicas, isr, value, strict=is_strict)], brokers=brokers)
             for value in (None, min_isr)
         )
-        blind, informed = (verdict(each, nodes=nodes, margin=margin) for each in (unread, read))
+        blind, informed = (
+            verdict(each, nodes=nodes, margin=margin, limits=limits) for each in (unread, read)
+        )
         if blind.may_stop:
             assert informed.may_stop, (isr, min_isr)
             assert blind.warnings or not informed.warnings, (isr, min_isr)

@@ -25,7 +25,7 @@ def orders(
     return topic("orders", [partition(0, replicas, isr)], settings=settings, **fields)
 
 
-def verdict(snapshot: ClusterSnapshot, node: int = 1, **options: int | Sequence[int]) -> StopVerdict:
+def verdict(snapshot: ClusterSnapshot, node: int = 1, **options: object) -> StopVerdict:
     found = assess_stop(snapshot, **options).verdict_for(node)  # type: ignore[arg-type]
     assert found is not None
     return found
@@ -33,9 +33,8 @@ def verdict(snapshot: ClusterSnapshot, node: int = 1, **options: int | Sequence[
 
 def reason_summary(found: StopVerdict) -> tuple[str, ...]:
     """Summarize a verdict's reasons in the form `block offline 2`, including the nodes that it waits for."""
-    reasons = [("block", reason) for reason in found.blocks] + [
-        ("warning", reason) for reason in found.warnings
-    ]
+    reasons = [("outage" if reason.is_unavoidable else "block", reason) for reason in found.blocks]
+    reasons += [("accepted", reason) for reason in found.warnings]
     return tuple(" ".join((how, reason.kind, *map(str, reason.waits_for))) for how, reason in reasons) or YES
 
 

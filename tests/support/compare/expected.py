@@ -60,6 +60,7 @@ EXPECTED: Final = (
     Expected(
         "topic keys", "keys.(key|key_base64|partitions?)", "Equally frequent keys appear as they were fetched"
     ),
+    Expected("broker safe-to-stop", "unavoidable", "A new field", _added, until="0.7.0"),
 )
 
 

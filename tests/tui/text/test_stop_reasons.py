@@ -1,5 +1,7 @@
 from __future__ import annotations
 
+from dataclasses import replace
+
 import pytest
 
 from ktui.adapters.safe_to_stop.model import MissingEvidence, ReasonKind, UnsafeReason
@@ -85,7 +87,7 @@ def test_reason_not_to_stop_a_broker_states_the_impact_and_the_remedy(
 def test_safe_to_stop_warning_describes_the_impact_during_the_restart(
     reason: UnsafeReason, expected: str
 ) -> None:
-    assert describe_stop_reason(reason, is_warning=True) == expected
+    assert describe_stop_reason(replace(reason, is_unavoidable=True)) == expected
 
 
 def test_every_reason_why_a_broker_is_unsafe_to_stop_has_a_description() -> None:

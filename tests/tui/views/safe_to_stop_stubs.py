@@ -8,6 +8,7 @@ from types import SimpleNamespace
 
 from ktui.adapters.cluster.model import ClusterSnapshot, Quorum
 from ktui.adapters.common.errors import NoResponseError
+from ktui.adapters.problems.limits import ProblemLimits
 from ktui.adapters.safe_to_stop.judge import assess_stop
 from ktui.adapters.safe_to_stop.model import StopAssessment
 
@@ -24,6 +25,7 @@ class Brokers:
         pool: object,
         snapshot: Callable[[], ClusterSnapshot],
         nodes: Collection[int] | None,
+        limits: ProblemLimits,
         **_: object,
     ) -> SimpleNamespace:
         async def assess() -> StopAssessment:
@@ -31,7 +33,7 @@ class Brokers:
                 await asyncio.sleep(0.01)
             if self.error is not None:
                 raise self.error
-            return assess_stop(snapshot(), nodes)
+            return assess_stop(snapshot(), nodes, limits=limits)
 
         return SimpleNamespace(check=assess)
 

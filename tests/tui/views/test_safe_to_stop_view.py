@@ -14,6 +14,7 @@ from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.model import HIDDEN_TOPICS, NO_ZOOKEEPER, ClusterSnapshot, ReadFailure
 from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.common.errors import NoResponseError
+from ktui.adapters.problems.limits import ProblemLimits
 from ktui.adapters.problems.model import Problem, ProblemKind, ProblemSubject, Severity
 from ktui.adapters.problems.tracker import ProblemsSnapshot
 from ktui.adapters.safe_to_stop.model import NodeRole, ReasonKind, StopVerdict, UnsafeReason
@@ -41,13 +42,12 @@ def brokers(monkeypatch: pytest.MonkeyPatch) -> Brokers:
 
 @asynccontextmanager
 async def opened(
-    snapshot: ClusterSnapshot, *keys: str, size: tuple[int, int] = SMALL
+    snapshot: ClusterSnapshot, *keys: str, size: tuple[int, int] = SMALL, ignore: tuple[str, ...] = ()
 ) -> AsyncIterator[Console]:
     """Open the stop check from the Brokers screen."""
     publisher = SimpleNamespace(snapshot=lambda: ui.feed.picture.snapshot)
-    cluster = SimpleNamespace(
-        pool=None, zookeeper=None, target=ConnectionConfig(timeout_s=1.0), pictures=publisher
-    )
+    target = ConnectionConfig(timeout_s=1.0, limits=ProblemLimits(ignore=ignore))
+    cluster = SimpleNamespace(pool=None, zookeeper=None, target=target, pictures=publisher)
     async with console(snapshot, cluster=cluster, size=size) as ui:
         await ui.press("2", *keys, "B")
         yield ui
@@ -118,17 +118,19 @@ async def test_safe_to_stop_check_advises_waiting_until_a_down_broker_is_back_in
         assert "Broker 2 has been down for 41s. Do not stop another node" in ui.text
 
 
-async def test_safe_to_stop_check_warns_that_a_single_replica_partition_would_go_offline(
-    brokers: Brokers,
-) -> None:
-    healthy = small()
-    alone = replace(healthy, topics=TopicMap.of([*healthy.topics, topic("audit", [partition(0, (1,))])]))
-    async with opened(alone) as ui:
+def with_single_replicas(*ids: int) -> ClusterSnapshot:
+    audit = topic("audit", [partition(index, (node,)) for index, node in enumerate(ids)])
+    return replace(small(), topics=TopicMap.of([*small().topics, audit]))
+
+
+async def test_rolling_restart_passes_over_a_broker_whose_stop_causes_an_outage(brokers: Brokers) -> None:
+    async with opened(with_single_replicas(1)) as ui:
         await ui.until(lambda: "─ Broker 1: causes outage" in ui.text)
-        assert "audit-0 would be offline" in ui.line_with("▲ 1 ")
+        assert "audit-0 would be offline" in ui.line_with("✕ 1 ")
+        assert '"one-copy:audit"' in ui.text
         assert "M add replica" in ui.keys
         assert "replication factor to 3" in ui.text, "min ISR is 2"
-        await ui.until(lambda: "▲ Next: broker 1, but audit-0 would be offline." in ui.text)
+        await ui.until(lambda: "Next: broker 2." in ui.text)
         view = ui.app.pages.view
         assert view.selection_for_command("move").topics == ("audit",)
         assert (
@@ -136,7 +138,21 @@ async def test_safe_to_stop_check_warns_that_a_single_replica_partition_would_go
             == view.current_selection()
             == Selection(resource=SelectedBroker(1))
         )
-        assert f"{healthy.shares[1].leaders} leaders would move" in ui.text
+
+
+async def test_rolling_restart_halts_if_every_remaining_node_causes_an_outage(brokers: Brokers) -> None:
+    async with opened(zookeeper(list(with_single_replicas(1, 2, 3).topics))) as ui:
+        await ui.until(lambda: "Do not stop broker" in ui.text)
+        assert "Next:" not in ui.text
+        assert all("causes outage" in ui.line_with(f"✕ {node} ") for node in (1, 2, 3))
+
+
+async def test_rolling_restart_names_a_broker_whose_outage_the_profile_accepts(brokers: Brokers) -> None:
+    async with opened(with_single_replicas(1), ignore=("one-copy:aud*",)) as ui:
+        await ui.until(lambda: "▲ Next: broker 1, but audit-0 would be offline." in ui.text)
+        await ui.until(lambda: "─ Broker 1: yes, accepted" in ui.text)
+        assert "audit-0 would be offline" in ui.line_with("▲ 1 ")
+        assert f"{small().shares[1].leaders} leaders would move" in ui.text
 
 
 async def test_safe_to_stop_check_stays_pending_while_no_broker_responds(brokers: Brokers) -> None:

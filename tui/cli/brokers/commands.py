@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
+
 import click
 
 from ktui.adapters.client.connections.config import ConnectionConfig
@@ -101,6 +103,13 @@ broker.aliases["may-stop"] = "safe-to-stop"
     help="Require N in-sync replicas above min ISR, for topics that have enough replicas.",
 )
 @click.option(
+    "--accept-outage",
+    "accepted_topics",
+    multiple=True,
+    metavar="PATTERN",
+    help="Accept the outage that every restart causes for these topics, e.g. 'test-*' (repeatable).",
+)
+@click.option(
     "--wait",
     "wait_s",
     type=Seconds(min=0),
@@ -115,6 +124,7 @@ def check_safe_to_stop(
     ids: tuple[int, ...],
     rack: str | None,
     margin: int,
+    accepted_topics: tuple[str, ...],
     wait_s: float | None,
     as_json: bool,
 ) -> None:
@@ -123,14 +133,15 @@ def check_safe_to_stop(
     The given nodes are checked as if they stopped at the same time. Without an ID, each node is checked separately.
 
     Exits 0 for yes, 1 for no, and 2 if the answer is unknown. A yes requires evidence for every precondition, and
-    any that could not be verified are listed. A no explains what would break and what to wait for. Unavoidable
-    effects are only warnings: for example, a topic with one replica goes offline during any restart.
+    any that could not be verified are listed. A no explains what would break and what to wait for. Waiting does
+    not help a topic that has one replica or needs all of its replicas: the answer is no until you accept its outage.
 
     Alias: ktui broker may-stop
     """
     from ktui.tui.cli.brokers.safe_to_stop import check_safe_to_stop
 
     require_address(target)
+    target = replace(target, limits=target.limits.with_accepted_outages(accepted_topics))
     run_command(
         lambda: check_safe_to_stop(target, ids, rack=rack, margin=margin, wait_s=wait_s, as_json=as_json)
     )

@@ -119,6 +119,7 @@ async def _poll_until_safe(
         cluster.newest,
         nodes,
         margin=margin,
+        limits=cluster.target.limits,
         timeout_s=timeout_s,
         probes=probes,
         polls_controllers=bool(cluster.target.bootstrap_controllers),

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import shlex
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from itertools import islice
@@ -11,8 +12,8 @@ from ktui.adapters.common.formats import and_more
 from ktui.adapters.safe_to_stop.judge import combine_verdicts
 from ktui.adapters.safe_to_stop.model import NodeRole, StopAssessment, StopVerdict, UnsafeReason
 from ktui.tui.text.sanitise import safe
+from ktui.tui.text.stop_outages import outage_label, topics_to_accept
 from ktui.tui.text.stop_reasons import describe_stop_reason, format_nodes, unverified_list
-from ktui.tui.text.stop_warnings import outage_label
 
 MAX_PARTITIONS_SHOWN: Final = 20
 _NOUNS: Final = {
@@ -27,8 +28,7 @@ def verdict_lines(assessment: StopAssessment) -> Iterator[str]:
     if assessment.are_together and len(assessment.verdicts) > 1:
         subject = format_nodes([verdict.id for verdict in assessment.verdicts], _common_noun(assessment))
         combined = combine_verdicts(assessment)
-        label = outage_label(combined) if assessment.may_stop else None
-        yield f"{subject} together: {assessment.answer}" + (f", but {label}" if label else "")
+        yield f"{subject} together: {_answer_with_outage(combined)}"
         yield from _reason_lines(combined)
         return
     for verdict in assessment.verdicts:
@@ -45,9 +45,11 @@ def _common_noun(assessment: StopAssessment) -> str:
 def _reason_lines(verdict: StopVerdict) -> Iterator[str]:
     """Yield the lines for a verdict's blockers, warnings and unverified preconditions."""
     for reason in verdict.blocks:
-        yield from _format_reason(reason, is_warning=False)
+        yield from _format_reason(reason)
+    if options := " ".join(f"--accept-outage {shlex.quote(topic)}" for topic in topics_to_accept(verdict)):
+        yield f"  to accept this outage, add {options}"
     for reason in verdict.warnings:
-        yield from _format_reason(reason, is_warning=True)
+        yield from _format_reason(reason, "accepted: ")
     if unverified := unverified_list(verdict):
         yield f"  {unverified}"
 
@@ -95,6 +97,7 @@ def _reason_documents(reasons: Sequence[UnsafeReason]) -> list[dict[str, Any]]:
             "ready_in_s": None if reason.ready_in_s is None else round(reason.ready_in_s, 1),
             "not_known": None if reason.unseen is None else str(reason.unseen),
             "detail": reason.detail,
+            "unavoidable": reason.is_unavoidable,
         }
         for reason in reasons
     ]
@@ -109,17 +112,24 @@ def _format_answer(verdict: StopVerdict) -> str:
     """Return the verdict's answer as text, with a remark on an outage, a node that is down or the active controller."""
     if verdict.may_stop and verdict.is_away:
         return "yes, it is already down"
-    notes = [label] if (label := outage_label(verdict)) else []
+    answer = _answer_with_outage(verdict)
     is_only_voter = verdict.controllers_left is not None and verdict.controllers_left[1] == 1
-    if verdict.is_active and not is_only_voter:
+    if verdict.may_stop and verdict.is_active and not is_only_voter:
         order = "last" if verdict.role is NodeRole.BROKER else "after the other controllers"
-        notes.append(f"stop it {order} because it is the active controller")
-    return f"yes, but {'; '.join(notes)}" if verdict.may_stop and notes else str(verdict.answer)
+        return f"{answer}, but stop it {order} because it is the active controller"
+    return answer
 
 
-def _format_reason(reason: UnsafeReason, *, is_warning: bool) -> Iterator[str]:
+def _answer_with_outage(verdict: StopVerdict) -> str:
+    if verdict.may_stop and verdict.warnings:
+        return "yes, with an accepted outage"
+    label = outage_label(verdict)
+    return f"{verdict.answer}, {label}" if label else str(verdict.answer)
+
+
+def _format_reason(reason: UnsafeReason, prefix: str = "") -> Iterator[str]:
     """Yield the description of a blocker or warning, followed by the affected partitions if there are several."""
-    yield f"  {describe_stop_reason(reason, is_warning=is_warning)}"
+    yield f"  {prefix}{describe_stop_reason(reason)}"
     if reason.total > 1:
         names = [safe(f"{topic}-{index}") for topic, index in islice(reason.partitions, MAX_PARTITIONS_SHOWN)]
         more = and_more(reason.total - len(names))

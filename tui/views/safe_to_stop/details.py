@@ -10,9 +10,11 @@ from typing import Final
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.cluster.problems.notes import safe_replication_factor
 from ktui.adapters.common.formats import counted
+from ktui.adapters.problems.model import ProblemKind
 from ktui.adapters.safe_to_stop.model import NodeRole, ReasonKind, StopVerdict, UnsafeReason
 from ktui.tui.cells.partition_cells import BrokerStates
 from ktui.tui.cells.partition_lines import partition_lines
+from ktui.tui.text.stop_outages import topics_to_accept
 from ktui.tui.text.stop_reasons import describe_blocker, describe_stop_reason, format_nodes, unverified_list
 from ktui.tui.views.detailed_table import heading
 from ktui.tui.views.safe_to_stop.poller import StopPollResult
@@ -51,8 +53,10 @@ def node_verdict_lines(
     if verdict.is_away:
         yield from bullet_lines("●", Tone.GOOD, "it is already down, so stopping it changes nothing", width)
         return
-    advise = partial(_replication_advice, poll.snapshot, move_key) if verdict.may_stop else None
-    yield from _reason_lines(verdict, width, advise)
+    if verdict.has_avoidable_blocks:
+        yield from _reason_lines(verdict, width)
+        return
+    yield from _reason_lines(verdict, width, partial(_replication_advice, poll.snapshot, move_key))
     for symbol, tone, text in _safe_stop_notes(verdict, poll.snapshot) if verdict.may_stop else ():
         yield from bullet_lines(symbol, tone, text, width)
 
@@ -96,7 +100,7 @@ def combined_verdict_lines(
 
 
 def _replication_advice(snapshot: ClusterSnapshot, move_key: str, reason: UnsafeReason) -> str | None:
-    """Say how the topics of a warning could stay writable, or return None if more replicas would not help."""
+    """Say how the topics of an outage could stay writable, or return None if more replicas would not help."""
     topics = [topic for name, _ in reason.by_topic if (topic := snapshot.topics.get(name)) is not None]
     if reason.kind not in _IMPACT_LABELS or not topics:
         return None
@@ -115,10 +119,18 @@ def _reason_lines(
     for reason in verdict.blocks:
         symbol, tone = ("?", Tone.WARN) if reason.is_inconclusive else ("✕", Tone.BAD)
         yield from bullet_lines(symbol, tone, describe_blocker(reason), width)
+        if advise and (advice := advise(reason)):
+            yield from bullet_lines("", Tone.MUTED, advice, width)
+    if advise and (
+        keys := ", ".join(f'"{ProblemKind.ONE_COPY}:{each}"' for each in topics_to_accept(verdict))
+    ):
+        yield from bullet_lines(
+            "", Tone.MUTED, f"to accept it, add {keys} to the profile's problems.ignore", width
+        )
     if unverified := unverified_list(verdict):
         yield from bullet_lines("?", Tone.WARN, unverified, width)
     for reason in verdict.warnings:
-        yield from bullet_lines("▲", Tone.WARN, describe_stop_reason(reason, is_warning=True), width)
+        yield from bullet_lines("▲", Tone.WARN, f"accepted: {describe_stop_reason(reason)}", width)
         if advise and (advice := advise(reason)):
             yield from bullet_lines("", Tone.MUTED, advice, width)
 

@@ -19,6 +19,7 @@ from ktui.adapters.client.requests.describe_quorum import describe_quorum
 from ktui.adapters.cluster.displaced_leaders import count_displaced_leaders
 from ktui.adapters.cluster.model import ClusterSnapshot, Quorum, ReadFailure
 from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.problems.limits import ProblemLimits
 from ktui.adapters.safe_to_stop.judge import assess_stop, combine_verdicts
 from ktui.adapters.safe_to_stop.model import StopAssessment, StopVerdict
 from ktui.adapters.safe_to_stop.probes import StopProbes
@@ -151,7 +152,7 @@ class StopVerdictPoller:
         snapshot, marks, result = cluster.pictures.snapshot(), self._marks, self._snapshot_reader.value
         inputs = (snapshot, marks)
         if result is None or self._evaluated_for != inputs:
-            result = await asyncio.to_thread(_evaluate_snapshot, snapshot, marks)
+            result = await asyncio.to_thread(_evaluate_snapshot, snapshot, marks, cluster.target.limits)
             self._evaluated_for = inputs
         return replace(
             result, snapshot=replace(snapshot, quorum=await fetch_current_quorum(cluster, snapshot))
@@ -179,6 +180,7 @@ class StopVerdictPoller:
             cluster.pool,
             snapshot,
             nodes,
+            limits=cluster.target.limits,
             timeout_s=timeout_s,
             probes=self._probes,
             polls_controllers=bool(cluster.target.bootstrap_controllers),
@@ -204,23 +206,27 @@ async def fetch_current_quorum(cluster: LiveCluster, snapshot: ClusterSnapshot) 
         return snapshot.quorum
 
 
-def _evaluate_snapshot(snapshot: ClusterSnapshot, marks: frozenset[int]) -> StopPollResult:
+def _evaluate_snapshot(
+    snapshot: ClusterSnapshot, marks: frozenset[int], limits: ProblemLimits
+) -> StopPollResult:
     """Compute provisional verdicts from a snapshot alone, for each node and for the marked nodes together."""
     combined_nodes = _combined_nodes(marks)
-    together = combine_verdicts(assess_stop(snapshot, combined_nodes)) if combined_nodes else None
+    together = (
+        combine_verdicts(assess_stop(snapshot, combined_nodes, limits=limits)) if combined_nodes else None
+    )
     return StopPollResult(
         snapshot,
         count_displaced_leaders(snapshot.topics),
-        StopVerdicts(assess_stop(snapshot), together, combined_nodes),
+        StopVerdicts(assess_stop(snapshot, limits=limits), together, combined_nodes),
     )
 
 
 def merge_verdicts(quick: StopVerdict, from_brokers: StopVerdict | None) -> StopVerdict:
     """Combine the snapshot's verdict `quick` with the brokers' verdict `from_brokers`, preferring the brokers'.
 
-    The snapshot's verdict wins if only it forbids the stop. It is returned as unconfirmed if the brokers gave
+    The snapshot's verdict wins if it is worse. It is returned as unconfirmed if the brokers gave
     no verdict, or if the node has gone down or come back since.
     """
     if from_brokers is None or quick.is_away is not from_brokers.is_away:
         return as_unconfirmed(quick)
-    return quick if from_brokers.may_stop and not quick.may_stop else from_brokers
+    return quick if quick.is_worse_than(from_brokers) else from_brokers

@@ -30,7 +30,8 @@ def rolling_restart_lines(
 ) -> Sequence[Line]:
     """Return a heading with the progress of a rolling restart, followed by advice on the next step.
 
-    `keys` maps command names to their keys. `harm` describes the impact of stopping the next node.
+    `keys` maps command names to their keys. `harm` describes the unavoidable outage of the next node, if nothing
+    else blocks its stop.
     """
     done = len(turns.in_stages(RestartStage.DONE))
     total = len(turns.turns) - len(turns.in_stages(RestartStage.LEFT_OUT))
@@ -71,6 +72,9 @@ def _advice_points(
                 tone,
                 f"Next: {node_label(next_turn)}{caveat}. Stop it manually. {_follow_up_hint(next_turn, keys)}.",
             )
+        case RestartAdvice.NOT_YET if next_turn is not None and harm:
+            text = f"Do not stop {node_label(next_turn)}: {harm}. Press {keys['put-off']} to skip it."
+            yield "✕", Tone.BAD, text
         case RestartAdvice.NOT_YET if next_turn is not None:
             yield "▲", Tone.WARN, f"Wait: {node_label(next_turn)} is next, but it is not safe to stop yet."
         case RestartAdvice.LOOKING:

@@ -17,8 +17,8 @@ from ktui.adapters.safe_to_stop.survey import merge_partitions
 from ktui.tui.text.formats import age, number
 from ktui.tui.text.labels import CONTROLLER_SYMBOL
 from ktui.tui.text.sanitise import safe
+from ktui.tui.text.stop_outages import outage_label
 from ktui.tui.text.stop_reasons import describe_stop_reason, format_affected_partitions
-from ktui.tui.text.stop_warnings import outage_label
 from ktui.tui.views.safe_to_stop.poller import StopPollResult
 from ktui.widgets.tables.rows import Row, cells_in_order
 from ktui.widgets.text.cells import Align, ColumnSpec, TextRun, Tone
@@ -36,7 +36,8 @@ COLUMNS: Final = (
 )
 VERDICT_TONES: Final = {
     "yes": Tone.GOOD,
-    "causes outage": Tone.WARN,
+    "yes, accepted": Tone.WARN,
+    "causes outage": Tone.BAD,
     "risks outage": Tone.WARN,
     "no": Tone.BAD,
     "unknown": Tone.WARN,
@@ -53,8 +54,9 @@ _SHORT_REASONS: Final = {
 }
 _VERDICT_SYMBOLS: Final = {
     "yes": "●",
-    "causes outage": "▲",
-    "risks outage": "▲",
+    "yes, accepted": "▲",
+    "causes outage": "✕",
+    "risks outage": "?",
     "no": "✕",
     "unknown": "?",
     "wait": "○",
@@ -71,13 +73,16 @@ def verdict_label(verdict: StopVerdict, *, is_sure: bool, is_held: bool = False)
     """
     if verdict.is_away:
         return "down"
-    if any(reason.unseen is not MissingEvidence.CONFIRMATION for reason in verdict.blocks):
+    avoidable = (reason for reason in verdict.blocks if not reason.is_unavoidable)
+    if any(reason.unseen is not MissingEvidence.CONFIRMATION for reason in avoidable):
         return "unknown" if verdict.answer is StopAnswer.UNKNOWN else "no"
+    if is_sure and (label := outage_label(verdict)):
+        return label
     if is_held:
         return "wait"
     if verdict.blocks or not is_sure:
         return "checking"
-    return outage_label(verdict) or "yes"
+    return "yes, accepted" if verdict.warnings else "yes"
 
 
 def rows(poll: StopPollResult, turns: RollingRestart, now: float, marks: Collection[Hashable]) -> list[Row]:

@@ -47,7 +47,7 @@ class SafeToStopView(DetailedTableView):
     ABOUT = HelpPage(
         "Check whether a node is safe to stop, and follow a rolling restart.",
         (
-            ("SAFE?", "causes outage: unavoidable; wait: see Rolling restart"),
+            ("SAFE?", "causes outage: waiting will not help; wait: see Rolling restart"),
             ("OFFLINE", "partitions that would be unavailable for reads and writes"),
             ("UNDER MIN ISR", "would reject acks=all writes and serve no new records"),
             ("AT MIN ISR", "would be unwritable or offline after one more failure"),
@@ -174,7 +174,8 @@ class SafeToStopView(DetailedTableView):
             if result is None or next_turn is None
             else result.verdicts.each.verdict_for(next_turn.node.id)
         )
-        impact = rows.summarize_stop_impact(verdict) if verdict is not None and verdict.warnings else ""
+        has_outage = verdict is not None and verdict.outages and not verdict.has_avoidable_blocks
+        impact = rows.summarize_stop_impact(verdict) if verdict is not None and has_outage else ""
         lines = rolling_restart_lines(
             self._displayed_restart, problems, keys, self.state.now(), self.size.width, impact
         )
@@ -299,13 +300,10 @@ class SafeToStopView(DetailedTableView):
     @property
     def _unreplicated_topics(self) -> tuple[str, ...]:
         """Return the topics whose only replica is on the selected broker, if that broker is otherwise safe to stop."""
-        warnings = (
-            self._selected_verdict.warnings
-            if self._selected_verdict is not None and self._selected_verdict.may_stop
-            else ()
-        )
+        verdict = self._selected_verdict
+        outages = () if verdict is None or verdict.has_avoidable_blocks else verdict.outages
         return tuple(
-            topic for reason in warnings if reason.kind is ReasonKind.OFFLINE for topic, _ in reason.by_topic
+            topic for reason in outages if reason.kind is ReasonKind.OFFLINE for topic, _ in reason.by_topic
         )
 
     def selection_for_command(self, command: str) -> Selection:

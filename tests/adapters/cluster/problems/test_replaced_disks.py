@@ -225,5 +225,6 @@ def test_safe_to_stop_check_advises_promoting_an_observer_to_preserve_the_quorum
     (verdict,) = assess_stop(cluster(ORDERS, quorum=quorum), [voters[0]], answering={1, 2, 3}).verdicts
 
     blocks = [reason for reason in verdict.blocks if reason.kind is ReasonKind.NO_MAJORITY]
-    assert [reason.non_voters for reason in blocks] == ([to_add] if to_add else [])
-    assert all(f"ktui quorum add {observer.id} --execute" in describe_stop_reason(each) for each in blocks)
+    (block,) = blocks
+    assert (block.non_voters, block.is_unavoidable) == (to_add, not to_add)
+    assert (f"ktui quorum add {observer.id} --execute" in describe_stop_reason(block)) == bool(to_add)

@@ -30,6 +30,7 @@ from ktui.adapters.common.errors import (
     FailureKind,
     NoResponseError,
 )
+from ktui.adapters.problems.limits import NO_LIMITS
 from ktui.adapters.safe_to_stop import stop_check
 from ktui.tui.cli.brokers import safe_to_stop as command
 from tests.adapters.client.requests.metadata.responses import P, T
@@ -90,20 +91,22 @@ def cluster(monkeypatch: pytest.MonkeyPatch) -> Cluster:
     return made
 
 
-async def may_stop(*ids: int, **options: Any) -> int:
+async def may_stop(*ids: int, accept: tuple[str, ...] = (), **options: Any) -> int:
     given = {"rack": None, "margin": 0, "wait_s": None, "as_json": False, **options}
-    return await command.check_safe_to_stop(ConnectionConfig(), ids, **given)
+    target = ConnectionConfig(limits=NO_LIMITS.with_accepted_outages(accept))
+    return await command.check_safe_to_stop(target, ids, **given)
 
 
 async def test_safe_to_stop_prints_a_verdict_for_each_node_if_no_ids_are_given(
     cluster: Cluster, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    assert await may_stop() == 0
+    assert await may_stop() == 1
     assert capsys.readouterr().out.splitlines() == [
         "broker 1: yes",
         "broker 2: yes",
-        "broker 3: yes, but causes outage",
+        "broker 3: no, causes outage",
         "  audit-0 would be offline during the restart: it has no other replica",
+        "  to accept this outage, add --accept-outage audit",
         "controller 101: yes, but stop it after the other controllers because it is the active controller",
         "controller 102: yes",
         "controller 103: yes",
@@ -124,7 +127,7 @@ async def test_safe_to_stop_lists_the_partitions_that_would_fall_under_min_isr(
         ),
         "    orders-0, orders-1",
     ]
-    assert await may_stop(3) == 0
+    assert await may_stop(3, accept=("audit",)) == 0
 
 
 async def test_safe_to_stop_gives_one_verdict_for_stopping_several_brokers_together(
@@ -179,6 +182,7 @@ async def test_safe_to_stop_json_includes_the_verdict_and_the_blocking_partition
                         "ready_in_s": None,
                         "not_known": None,
                         "detail": None,
+                        "unavoidable": False,
                     }
                 ],
                 "warnings": [],
@@ -359,15 +363,34 @@ async def test_safe_to_stop_does_not_count_on_a_dropped_bootstrap_broker(cluster
 async def test_nodes_that_stop_together_get_the_outage_remark(
     cluster: Cluster, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    assert await may_stop(3, 102) == 0
-    assert capsys.readouterr().out.splitlines()[0].endswith("together: yes, but causes outage")
+    assert await may_stop(3, 102) == 1
+    assert capsys.readouterr().out.splitlines()[0].endswith("together: no, causes outage")
+
+
+async def test_safe_to_stop_with_wait_exits_1_at_once_if_the_outage_is_unavoidable(
+    cluster: Cluster, capsys: pytest.CaptureFixture[str]
+) -> None:
+    assert await may_stop(3, wait_s=60, as_json=True) == 1
+    captured = capsys.readouterr()
+    (node,) = json.loads(captured.out)["nodes"]
+    assert (node["may_stop"], node["answer"], node["warnings"], captured.err) == (False, "no", [], "")
+    assert [(each["partitions"], each["unavoidable"]) for each in node["blocks"]] == [(["audit-0"], True)]
+    assert node["preconditions"]["partitions"] == "violated"
+
+
+async def test_accepted_outage_is_still_listed(cluster: Cluster, capsys: pytest.CaptureFixture[str]) -> None:
+    assert await may_stop(3, accept=("aud*",)) == 0
+    assert capsys.readouterr().out.splitlines() == [
+        "broker 3: yes, with an accepted outage",
+        "  accepted: audit-0 would be offline during the restart: it has no other replica",
+    ]
 
 
 async def test_unknown_min_isr_is_not_called_an_outage(
     cluster: Cluster, capsys: pytest.CaptureFixture[str]
 ) -> None:
     cluster.known = kraft([topic("orders", 2, id=None, settings=replace(SETTINGS, min_isr=None))])
-    assert await may_stop(1) == 0
+    assert await may_stop(1) == 2
     headline, *warnings = capsys.readouterr().out.splitlines()
-    assert headline == "broker 1: yes, but risks outage"
+    assert headline == "broker 1: unknown, risks outage"
     assert warnings

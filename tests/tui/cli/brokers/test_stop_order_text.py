@@ -12,11 +12,11 @@ from ktui.tui.cli.brokers import safe_to_stop_text
 
 
 @pytest.mark.parametrize("role", NodeRole)
-def test_unavoidable_outage_does_not_change_the_stop_order(role: NodeRole) -> None:
+def test_accepted_outage_does_not_change_the_stop_order(role: NodeRole) -> None:
     verdict = StopVerdict(1, role, is_active=True, checked=frozenset(Precondition))
     order = safe_to_stop_text._format_answer(verdict).removeprefix("yes, but ")
     answer = safe_to_stop_text._format_answer(replace(verdict, warnings=(Mock(),)))
-    assert answer == f"yes, but causes outage; {order}"
+    assert answer == f"yes, with an accepted outage, but {order}"
 
 
 def test_only_controller_gets_no_stop_order() -> None:
