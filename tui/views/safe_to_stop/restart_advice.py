@@ -73,7 +73,7 @@ def _advice_points(
                 f"Next: {node_label(next_turn)}{caveat}. Stop it manually. {_follow_up_hint(next_turn, keys)}.",
             )
         case RestartAdvice.NOT_YET if next_turn is not None and harm:
-            text = f"Do not stop {node_label(next_turn)}: {harm}. Press {keys['put-off']} to skip it."
+            text = f"Do not stop {node_label(next_turn)}: {harm}. To skip it, select it and press {keys['put-off']}."
             yield "✕", Tone.BAD, text
         case RestartAdvice.NOT_YET if next_turn is not None:
             yield "▲", Tone.WARN, f"Wait: {node_label(next_turn)} is next, but it is not safe to stop yet."
