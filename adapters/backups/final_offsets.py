@@ -20,13 +20,8 @@ async def save_final_offsets(result: BackupResult, groups: TopicGroups) -> Trail
     earlier = result.header.groups
     # A consumer that assigns its own partitions commits without being a member.
     moved = {name for name, offsets in groups.offsets.items() if offsets != earlier.get(name)}
-    notes = [note for note in result.trailer.notes if groups.errors or not note.startswith(ACTIVE_GROUPS)]
+    notes = [note for note in result.trailer.notes if not note.startswith(ACTIVE_GROUPS)]
     notes += active_group_notes(moved.union(groups.active))
-    if groups.errors:
-        notes.append(
-            f"Some groups keep their offsets from the start of the backup, because their final offsets could not "
-            f"be read ({groups.errors[0].rstrip('.')})."
-        )
     final = dict(sorted((earlier | groups.offsets).items())) if moved else None
     trailer = structs.replace(result.trailer, notes=list(dict.fromkeys(notes)), final_groups=final)
     if trailer != result.trailer:

@@ -182,6 +182,10 @@ async def _with_final_offsets(
     with _refusing_deletion(change.name, backup.path):
         topic = await require_topic(context.admin, change.name, change.topic_id)
         groups = await read_topic_groups(context.admin.client, topic)
+        if groups.errors:
+            raise AdapterError(
+                f"the final offsets of some groups could not be read ({groups.errors[0].rstrip('.')})"
+            )
     # If the topic has grown, the new offsets could lie beyond the records and partitions of this backup.
     await _check_unchanged(context, change, backup)
     with _refusing_deletion(change.name):

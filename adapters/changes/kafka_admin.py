@@ -9,7 +9,7 @@ from typing import Final, TypeVar
 
 from ktui.adapters.changes.admin import ClusterInfo, TopicDefaults, TopicWriter
 from ktui.adapters.changes.change import SubjectKind
-from ktui.adapters.changes.groups.coordinators import find_group
+from ktui.adapters.changes.groups.coordinators import listed_group
 from ktui.adapters.changes.operation import SERVER_TIMEOUT_FRACTION
 from ktui.adapters.changes.optional_reads import best_effort, unknown_to_none
 from ktui.adapters.changes.topic_spec import CreateTopic, DeleteTopic
@@ -290,8 +290,8 @@ class BrokerAdmin:
     async def _group_operations(self, name: str) -> frozenset[AclOperation] | None:
         """Return the principal's authorized operations on a group, or None if they are unknown."""
         # Overlooking a group only leaves its permissions unknown, which is not worth a wait.
-        listed = await find_group(self, name, confirms_absence=False)
-        if (kind := listed.type) is None:
+        listed = await listed_group(self, name)
+        if listed is None or (kind := listed.type) is None:
             return None
         return await self.client.on_coordinator(
             ApiKey.DESCRIBE_GROUPS,

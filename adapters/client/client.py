@@ -14,6 +14,7 @@ from ktui.adapters.client.confirmation.model import NO_SUCH_TOPIC as NO_SUCH_TOP
 from ktui.adapters.client.confirmation.model import Confirmation
 from ktui.adapters.client.confirmation.topics import describe_all, topic_or_none
 from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.gate.gate import RequestGate, gate_of
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.connections.link_pool import LinkPool as LinkPool
@@ -122,6 +123,16 @@ class KafkaClient:
     def limit_failover(self, timeout_s: float) -> None:
         """Wait no longer than the user's own timeout for the successor of a dead controller."""
         self._failover_s = timeout_s
+
+    @property
+    def timeout_s(self) -> float:
+        """The limit for each request."""
+        return self._timeout_s
+
+    @property
+    def gate(self) -> RequestGate:
+        """The gate that all clients of this pool share."""
+        return gate_of(self._pool)
 
     @property
     def pipelines_reads(self) -> bool:

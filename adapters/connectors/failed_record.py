@@ -95,7 +95,7 @@ async def _committed_offsets(
 ) -> Mapping[TopicPartition, int]:
     """Fetch a consumer group's committed offsets by topic and partition."""
     reader = GroupReader(pool, snapshot, timeout_s=_RESPONSE_TIMEOUT_S)
-    listed = (await reader.list_all()).get(group)
+    listed = (await reader.search([group])).groups.get(group)
     details = {} if listed is None else await reader.details([listed])
     parts = (part for detail in details.values() for part in detail.parts or ())
     return {(part.topic, part.index): part.committed for part in parts if part.committed is not None}

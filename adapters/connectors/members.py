@@ -19,8 +19,8 @@ from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.connectors.model import RUNNING, UNASSIGNED, Connector
+from ktui.adapters.groups.directory import GroupDirectory
 from ktui.adapters.groups.requests.connect_groups import PROTOCOL, connect_workers
-from ktui.adapters.groups.requests.list_groups import list_groups
 
 _RESPONSE_TIMEOUT_S: Final = 3.0
 _LIST_INTERVAL_S: Final = 60.0
@@ -88,17 +88,11 @@ class ConnectMembers:
         brokers = [broker.id for broker in self._snapshot().brokers if broker.state is BrokerState.UP]
         if brokers:
             self._listed_at = time.monotonic()
-
-        async def list_on_broker(broker: int) -> None:
-            try:
-                listed = await self._client.on_broker(
-                    ApiKey.LIST_GROUPS, broker, lambda link: list_groups(link, broker)
-                )
-            except AdapterError:
-                return
-            self._coordinators |= {group.name: broker for group in listed if group.protocol == PROTOCOL}
-
-        await asyncio.gather(*map(list_on_broker, brokers))
+        # A group that is overlooked leaves its workers' membership unknown until the next search.
+        listed = await GroupDirectory(self._client, brokers).list_unverified()
+        self._coordinators |= {
+            name: group.coordinator for name, group in listed.groups.items() if group.protocol == PROTOCOL
+        }
 
     async def _describe_groups(self, broker: int, names: Sequence[str]) -> None:
         """Refresh the members of groups on one coordinator, keeping the old members during a rebalance or

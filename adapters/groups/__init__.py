@@ -1,7 +1,7 @@
 """Consumer groups: members, committed offsets, lag and its trend.
 
 Start with `model.py`. `poller.py` polls continuously, `oneshot.py` reads once for a command, and both feed
-`store.py`, which builds the `GroupsSnapshot`.
+`store.py`, which builds the `GroupsSnapshot`. Everything but the poller lists and finds groups with `directory.py`.
 
 Visible data is requested immediately: group names from brokers, members and offsets from coordinators, and end
 offsets and first unread records from leaders. The other groups are polled once a minute, for committed and end

@@ -29,23 +29,24 @@ class Availability:
         self.offline = frozenset(
             index for index, leader in enumerate(leaders) if leader < 0 or leader in self._missing
         )
-        self._coverage = Coverage(len(leaders), self.offline)
+        epochs = () if topic is None else column(topic.table, Column.LEADER_EPOCH)
+        self.coverage = Coverage(tuple(leaders), tuple(epochs), self.offline)
 
     def is_offline(self, group: str) -> bool:
         """Return whether the partition that stores the group is known to have no leader."""
-        return self._coverage.is_offline(group)
+        return self.coverage.is_offline(group)
 
     def may_be_offline(self, group: GroupListing) -> bool:
         """Return whether the group's partition of `__consumer_offsets` may have no leader.
 
         If that topic cannot be described, a group whose coordinator is missing counts as offline.
         """
-        if self._coverage.partition_count:
+        if self.coverage.partition_count:
             return self.is_offline(group.name)
         return group.coordinator in self._missing
 
     def fault(self, now: float) -> ReadFailure | None:
         """Return why the list of groups is incomplete, or None if every partition has a leader."""
-        if (reason := self._coverage.reason) is None:
+        if (reason := self.coverage.reason) is None:
             return None
         return ReadFailure(*OFFLINE_FAILURE_KEY, reason, now, kind=FailureKind.OTHER)

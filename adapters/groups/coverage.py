@@ -1,4 +1,4 @@
-"""Decides whether a listing of groups covers every partition of `__consumer_offsets`.
+"""Finds the leaders of `__consumer_offsets`, and the partitions that have none.
 
 Only a partition's leader lists its groups, and no response reveals that a partition was left out.
 """
@@ -16,11 +16,26 @@ if TYPE_CHECKING:
 
 
 class Coverage(NamedTuple):
-    """The partitions of `__consumer_offsets` that have no live leader."""
+    """The leaders of the partitions of `__consumer_offsets`."""
 
-    partition_count: int = 0
-    """Zero if the topic does not exist or may not be described."""
+    leaders: tuple[int, ...] = ()
+    """Empty if the topic does not exist or could not be described."""
+    epochs: tuple[int, ...] = ()
+    """The leader epochs, which also change when the same broker leads again after a restart."""
     offline: frozenset[int] = frozenset()
+    """The partitions that have no live leader."""
+    is_topic_missing: bool = False
+    """Whether the topic is known not to exist, as on a cluster that has never had a group."""
+    failure: str | None = None
+    """The reason why Metadata failed. A denial is not a failure."""
+
+    @property
+    def partition_count(self) -> int:
+        return len(self.leaders)
+
+    def leader_of(self, group: str) -> int | None:
+        """Return the leader of the partition that stores the group, or None if the leaders are unknown."""
+        return self.leaders[partition_of(group, self.partition_count)] if self.leaders else None
 
     def is_offline(self, group: str) -> bool:
         """Return whether the partition that stores the group is known to have no leader."""
@@ -28,30 +43,27 @@ class Coverage(NamedTuple):
 
     @property
     def reason(self) -> str | None:
-        """The reason why the listing is incomplete, or None if no partition is known to be offline."""
+        """The reason why the listing may be incomplete, or None if no partition is known to be offline."""
         if not self.offline:
-            return None
+            return self.failure
         share = f"{len(self.offline)} of {self.partition_count} partitions"
         return f"no leader for {share}, so the groups stored there are unknown"
 
-    @property
-    def gap(self) -> str | None:
-        """The reason, preceded by the name of the topic."""
-        return self.reason and f"{OFFSETS}: {self.reason}"
 
-
-async def read_coverage(client: KafkaClient, live_brokers: Collection[int] | None = None) -> Coverage:
+async def read_coverage(client: KafkaClient, live_brokers: Collection[int]) -> Coverage:
     """Describe `__consumer_offsets`. Raises AdapterError.
 
-    Pass `live_brokers` if the listing skips dead brokers, because frozen metadata still names them as leaders.
+    Any leader but the `live_brokers` counts as offline, because frozen metadata still names dead brokers.
     """
     try:
         topic = await client.describe_topic(OFFSETS)
     except AuthorizationError:
-        topic = None
-    if topic is None:
         return Coverage()
-    skipped = (
-        one.index for one in topic.partitions if live_brokers is not None and one.leader not in live_brokers
+    if topic is None:
+        return Coverage(is_topic_missing=True)
+    rows = sorted(topic.partitions, key=lambda row: row.index)
+    return Coverage(
+        tuple(row.leader for row in rows),
+        tuple(row.leader_epoch for row in rows),
+        frozenset(row.index for row in rows if row.leader not in live_brokers),
     )
-    return Coverage(len(topic.partitions), frozenset((*topic.leaderless, *skipped)))

@@ -1,30 +1,26 @@
-"""Lists the groups of all coordinators, without reading their members or offsets."""
+"""The base of the readers that start from a snapshot. It collects their failures and the directory's gaps."""
 
 from __future__ import annotations
 
-import asyncio
 import time
-from collections.abc import Awaitable, Collection
+from collections.abc import Awaitable, Mapping, Sequence
 from typing import TypeVar
 
 from ktui.adapters.client.client import KafkaClient, LinkPool
 from ktui.adapters.client.retries import RetryPolicy
-from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, ReadFailure, broker_location
+from ktui.adapters.cluster.model import ClusterSnapshot, ReadFailure, broker_location
 from ktui.adapters.common.errors import AdapterError
-from ktui.adapters.groups.availability import OFFLINE_FAILURE_KEY, Availability
+from ktui.adapters.groups.availability import OFFLINE_FAILURE_KEY
 from ktui.adapters.groups.jobs import JobKind
+from ktui.adapters.groups.listed_groups import ListedGroups
 from ktui.adapters.groups.model import GroupListing
 from ktui.adapters.groups.prefetch import GroupPrefetch
-from ktui.adapters.groups.requests.list_groups import confirm_absence
 
 T = TypeVar("T")
 
 
 class GroupLister:
-    """A reader that lists the groups of all coordinators concurrently.
-
-    A coordinator that does not respond affects only its own groups.
-    """
+    """A reader that lists groups, without their members or offsets."""
 
     def __init__(
         self,
@@ -44,16 +40,20 @@ class GroupLister:
         """Return the reads that have failed so far."""
         return tuple(self._faults.values())
 
-    async def list_all(self) -> dict[str, GroupListing]:
-        """Return the groups by name. Failed brokers and offline `__consumer_offsets` partitions go to `faults`."""
-        if (fault := Availability(self._snapshot).fault(time.time())) is not None:
-            self._faults[OFFLINE_FAILURE_KEY] = fault
-        brokers = [b.id for b in self._snapshot.brokers if b.state is not BrokerState.MISSING]
-        responses = await asyncio.gather(
-            *(self._try_request(JobKind.LIST, broker, self._prefetch.listing(broker)) for broker in brokers)
-        )
-        found = [group for groups in responses if groups is not None for group in groups]
-        return {group.name: group for group in sorted(found, key=lambda group: group.name)}
+    async def list_all(self) -> Mapping[str, GroupListing]:
+        """Return the groups by name. The reasons why there may be others go to `faults`."""
+        return (await self.search(())).groups
+
+    async def search(self, names: Sequence[str]) -> ListedGroups:
+        """List the groups, and prove the absence of any named one that is missing. Gaps also go to `faults`."""
+        listed = await self._prefetch.listing(self._snapshot, names)
+        self._faults = {
+            key: fault
+            for key, fault in self._faults.items()
+            if key[0] != JobKind.LIST and key != OFFLINE_FAILURE_KEY
+        }
+        self._faults |= {(gap.what, gap.where): gap for gap in listed.gaps}
+        return listed
 
     async def _try_request(self, kind: JobKind, broker: int, request: Awaitable[T]) -> T | None:
         """Await a request and return its result, or record the broker's failure and return None."""
@@ -68,10 +68,3 @@ class GroupLister:
 
     def _clear_fault(self, kind: JobKind, broker: int) -> None:
         self._faults.pop((kind, broker_location(broker)), None)
-
-
-async def list_confirming_absence(lister: GroupLister, names: Collection[str]) -> dict[str, GroupListing]:
-    """Return all groups by name, and confirm the absence of any named group unless a read has failed."""
-    return await confirm_absence(
-        lister.list_all, lambda groups: not lister.faults and any(name not in groups for name in names)
-    )

@@ -13,16 +13,22 @@ from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.protocol.error_codes import ErrorCode, error_code_name
 from ktui.adapters.client.protocol.topic_settings import TOPIC_NAMES
 from ktui.adapters.client.requests.topic_settings import fetch_topic_settings
-from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, ReadFailure
+from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, ReadFailure, broker_location
 from ktui.adapters.cluster.topics import TopicSettings
 from ktui.adapters.common.concurrency import gather_all, gather_pair, in_background
-from ktui.adapters.common.errors import AdapterError, NoResponseError, NotSupportedError, RequestError
+from ktui.adapters.common.errors import (
+    AdapterError,
+    FailureKind,
+    NoResponseError,
+    NotSupportedError,
+    RequestError,
+)
 from ktui.adapters.common.steps import run_steps_sync
-from ktui.adapters.groups.availability import OFFLINE_FAILURE_KEY, Availability
 from ktui.adapters.groups.early_records import EarlyRecords
 from ktui.adapters.groups.history.commit_patterns import CommitPatternQueue, ReadCommitPatterns
 from ktui.adapters.groups.jobs import JobKind
-from ktui.adapters.groups.listing import GroupLister, list_confirming_absence
+from ktui.adapters.groups.listed_groups import ListedGroups
+from ktui.adapters.groups.listing import GroupLister
 from ktui.adapters.groups.log_offsets import (
     LeaderRanges,
     Parts,
@@ -80,14 +86,12 @@ class GroupReader(GroupLister):
         """Return the listing of the named group.
 
         Raises RequestError if the group does not exist or its coordinator does not respond, and NoResponseError
-        if its partition of `__consumer_offsets` is offline.
+        if its partition of `__consumer_offsets` is offline or still loading.
         """
-        groups = await list_confirming_absence(self, [name])
-        if name in groups:
-            return groups[name]
-        if Availability(self._snapshot).is_offline(name):
-            raise NoResponseError(offline_group_message(name))
-        raise group_not_found_error(name, self.faults)
+        listed = await self.search([name])
+        if name in listed.groups:
+            return listed.groups[name]
+        raise missing_group_error(name, listed)
 
     async def details(
         self, groups: Sequence[GroupListing], *, over_s: float | None = None
@@ -271,19 +275,21 @@ def _has_unconfirmed_loss(detail: GroupDetail | None) -> bool:
     return any(part.lag is not None and part.start is not None and part.lost is None for part in parts)
 
 
-def offline_group_message(name: str) -> str:
-    """Return the message that explains why a group that no broker lists may still exist."""
-    return f"cannot read group {name}: its __consumer_offsets partition has no leader (see `ktui status`)"
+def unavailable_group_message(name: str, listed: ListedGroups) -> str | None:
+    """Return the message that explains why a group that no broker lists may still exist, if a reason is known."""
+    reason = listed.why_unavailable(name)
+    advice = "try again, or raise --timeout" if listed.is_loading(name) else "see `ktui status`"
+    return reason and f"cannot read group {name}: {reason} ({advice})"
 
 
-def group_not_found_error(name: str, faults: Sequence[ReadFailure]) -> RequestError | NotSupportedError:
-    """Build the error for a group that was not found, naming any brokers that did not respond."""
-    if faults and all(fault.is_unsupported for fault in faults):
-        return NotSupportedError(faults[0].reason)
-    unresponsive = ", ".join(
-        fault.where for fault in faults if (fault.what, fault.where) != OFFLINE_FAILURE_KEY
-    )
-    caveat = f" ({unresponsive} did not respond)" if unresponsive else ""
+def missing_group_error(name: str, listed: ListedGroups) -> AdapterError:
+    """Build the error for a group that was not found, naming any failed brokers that may have it."""
+    if (message := unavailable_group_message(name, listed)) is not None:
+        return NoResponseError(message)
+    errors = listed.possible_coordinators(name)
+    if errors and all(error.kind is FailureKind.UNSUPPORTED for error in errors.values()):
+        return NotSupportedError(str(next(iter(errors.values()))))
+    caveat = f" ({', '.join(map(broker_location, errors))} did not respond)" if errors else ""
     code = ErrorCode.GROUP_ID_NOT_FOUND
     return RequestError(
         code,

@@ -11,9 +11,10 @@ from ktui.adapters.client.client import KafkaClient
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.common.concurrency import gather_all
-from ktui.adapters.common.errors import AdapterError, FailureKind, NoResponseError
+from ktui.adapters.common.errors import AdapterError, FailureKind
 from ktui.adapters.common.suggestions import suggest
-from ktui.adapters.groups.coverage import read_coverage
+from ktui.adapters.groups.directory import GroupDirectory
+from ktui.adapters.groups.history.offsets_topic import OFFSETS
 from ktui.adapters.groups.model import EMPTY_STATES, REBALANCING_STATES, GroupListing, GroupType
 from ktui.adapters.groups.reading import (
     GROUPS_PER_REQUEST,
@@ -22,11 +23,9 @@ from ktui.adapters.groups.reading import (
     find_consumers,
     read_groups,
 )
-from ktui.adapters.groups.requests.list_groups import list_groups
 from ktui.adapters.groups.requests.topologies import describe_topologies
 from ktui.adapters.groups.topology import Topology
 from ktui.adapters.topic_users.model import Check, Gap
-from ktui.adapters.topic_users.sources import TIMED_OUT
 
 _MAX_DESCRIBED_GROUPS: Final = 50
 """The maximum number of groups described per coordinator and topic. Groups with members come first."""
@@ -77,19 +76,27 @@ class GroupScan:
         self.others: dict[str, GroupReport] = {}
         """The other groups that were read."""
         self.topologies: dict[str, Topology] = {}
-        self.errors: dict[int, AdapterError] = {}
-        """The coordinators that have failed or have not responded yet."""
         self.omission: str | None = None
         """The first reason why a coordinator that responded may have more consumers."""
-        self.uncovered: str | None = None
-        """The reason why some groups may have no coordinator that could list them."""
         self.is_done = asyncio.Event()
+        self._directory: GroupDirectory | None = None
+
+    @property
+    def errors(self) -> Mapping[int, AdapterError]:
+        """The coordinators that have failed or have not responded yet."""
+        return {} if self._directory is None else self._directory.result.errors
+
+    @property
+    def uncovered(self) -> str | None:
+        """The reason why some groups may have no coordinator that could list them."""
+        reason = None if self._directory is None else self._directory.result.uncovered
+        return reason and f"{OFFSETS}: {reason}"
 
     async def run(self, brokers: Sequence[int]) -> None:
         """Scan the brokers concurrently. A broker that fails affects only its own groups."""
-        self.errors = {broker: NoResponseError(TIMED_OUT) for broker in brokers}
-        self.uncovered = TIMED_OUT
-        await asyncio.gather(self._check_coverage(brokers), *map(self._try_broker, brokers))
+        if brokers or self.omission is None:  # Otherwise the caller has skipped the scan, and has said why.
+            self._directory = GroupDirectory(self._client, brokers)
+            await self._directory.read(self._scan_broker)
         self.is_done.set()
 
     async def describe(self, names: Iterable[str]) -> None:
@@ -114,27 +121,7 @@ class GroupScan:
         if self.uncovered is not None:
             yield Gap(Check.GROUPS, self.uncovered)
 
-    async def _check_coverage(self, brokers: Sequence[int]) -> None:
-        if not brokers and self.omission is not None:  # The caller has skipped the scan, and has said why.
-            self.uncovered = None
-            return
-        try:
-            self.uncovered = (await read_coverage(self._client, brokers)).gap
-        except AdapterError as error:
-            self.uncovered = str(error)
-
-    async def _try_broker(self, broker: int) -> None:
-        try:
-            await self._client.on_broker(
-                ApiKey.LIST_GROUPS, broker, partial(self._scan_broker, broker=broker)
-            )
-        except AdapterError as error:
-            self.errors[broker] = error
-        else:
-            del self.errors[broker]
-
-    async def _scan_broker(self, link: Link, broker: int) -> None:
-        groups = await list_groups(link, broker)
+    async def _scan_broker(self, link: Link, broker: int, groups: Sequence[GroupListing]) -> None:
         self.listings |= {group.name: group for group in groups}
         await gather_all([self._read_topologies(link, groups), self._read_consumers(link, broker, groups)])
 

@@ -4,11 +4,9 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Collection, Mapping, Sequence
-from functools import lru_cache
 from itertools import count
 from operator import attrgetter
 from typing import Final, NamedTuple, TypeAlias
-from uuid import uuid4
 
 from ktui.adapters.acls.model import ANY_NAME, AclPatternType, ResourceKind
 from ktui.adapters.acls.requests.acls import describe_acls
@@ -23,7 +21,7 @@ from ktui.adapters.client.requests.transactions import (
     may_describe,
 )
 from ktui.adapters.client.types import TopicPartition
-from ktui.adapters.cluster.coordinator_partition import coordinator_partition
+from ktui.adapters.cluster.coordinator_partition import probe_names
 from ktui.adapters.cluster.partitions import partitions
 from ktui.adapters.cluster.topic_names import TRANSACTION_TOPIC
 from ktui.adapters.common.errors import AdapterError, NotSupportedError, RequestError
@@ -235,22 +233,12 @@ def _failure_reason(broker: int, error: AdapterError) -> str:
 async def _hidden_reason(brokers: Mapping[int, Link], coordinators: Sequence[_Leader]) -> str | None:
     """Return why ListTransactions may omit an ID, or None if every coordinator lists all of its IDs."""
     probes: dict[int, list[str]] = {}
-    for leader, probe in zip(coordinators, _probe_ids(len(coordinators)), strict=True):
+    for leader, probe in zip(coordinators, probe_names(len(coordinators)), strict=True):
         probes.setdefault(leader.id, []).append(probe)
     reasons = await asyncio.gather(
         *(_probe_coordinator(broker, brokers[broker], ids) for broker, ids in probes.items())
     )
     return next(filter(None, reasons), None)
-
-
-@lru_cache(maxsize=4)
-def _probe_ids(partition_count: int) -> tuple[str, ...]:
-    """Return an unused transactional ID for each partition of `__transaction_state`."""
-    found: dict[int, str] = {}
-    while len(found) < partition_count:
-        name = f"ktui-probe-{uuid4().hex}"
-        found[coordinator_partition(name, partition_count)] = name
-    return tuple(found[index] for index in range(partition_count))
 
 
 async def _probe_coordinator(broker: int, link: Link, probe_ids: Sequence[str]) -> str | None:

@@ -29,6 +29,8 @@ COUNT: Final = 30
 """The number of topics and of groups. It is above every limit, so a request for each of them fails the test."""
 BROKERS: Final = 3
 """Also the number of Metadata requests that confirm the named topics."""
+PROBES: Final = 3 * BROKERS
+"""The DescribeGroups requests that prove a list of groups complete."""
 RECORDS: Final = 4
 MIN_TOPIC_BYTES: Final = 32
 """The least that a topic adds to a Metadata response. Responses without topics differ by less."""
@@ -117,7 +119,7 @@ def test_status_and_topic_commands_batch_their_requests_instead_of_sending_one_p
     limits["Metadata"] += 2 * BROKERS
     limits |= {"ListOffsets": 2 * BROKERS, "DescribeTopicPartitions": 2}
     # The search for the topics' users. Other tests may have left groups of any type.
-    limits |= {"ListGroups": BROKERS, "OffsetFetch": 4 * BROKERS, "DescribeGroups": 2 * BROKERS}
+    limits |= {"ListGroups": BROKERS, "OffsetFetch": 4 * BROKERS, "DescribeGroups": 2 * BROKERS + PROBES}
     limits |= dict.fromkeys(OTHER_GROUP_TYPES, 4 * BROKERS)
     output = counted.run("topic", "describe", *counted.names, "--json", limits=limits, uncounted=HEALTH)
     described = json.loads(output)["topics"]
@@ -137,7 +139,7 @@ def test_status_and_topic_commands_batch_their_requests_instead_of_sending_one_p
 
 
 def test_group_commands_batch_their_requests_instead_of_sending_one_per_group(counted: Counted) -> None:
-    limits = {"Metadata": 1, "ListGroups": BROKERS}
+    limits = {"Metadata": 1, "ListGroups": BROKERS, "DescribeGroups": PROBES}
     counted.run("group", "list", limits=limits)
 
     limits |= dict.fromkeys(("DescribeGroups", "OffsetFetch", "Fetch"), BROKERS)
@@ -146,6 +148,7 @@ def test_group_commands_batch_their_requests_instead_of_sending_one_per_group(co
 
     # Other tests may have left groups of any type.
     limits = dict.fromkeys((*limits, *OTHER_GROUP_TYPES), 6 * BROKERS)
+    limits["DescribeGroups"] += PROBES
     groups = json.loads(counted.run("group", "list", "--lag", "--json", limits=limits))["groups"]
     lags = [(group["lag"], group["behind_s"] > 0) for group in groups if group["name"] in counted.names]
     assert lags == [(RECORDS - 1, True)] * COUNT

@@ -85,6 +85,8 @@ async def _fetch_existing_names(target: ConnectionConfig, placeholder: str) -> C
         snapshot = await cluster.connected(with_names=placeholder == _TOPIC)
         if placeholder == _TOPIC:
             return {topic.name for topic in snapshot.topics}
-        from ktui.adapters.groups.oneshot import GroupReader
+        from ktui.adapters.client.client import KafkaClient
+        from ktui.adapters.groups.prefetch import directory_of
 
-        return await GroupReader(cluster.pool, snapshot, timeout_s=LOOKUP_TIMEOUT_S).list_all()
+        client = KafkaClient(cluster.pool, timeout_s=LOOKUP_TIMEOUT_S)
+        return (await directory_of(client, snapshot).list_unverified()).groups

@@ -9,21 +9,17 @@ from functools import partial
 from typing import Final
 
 from ktui.adapters.changes.admin import AdminClient
-from ktui.adapters.changes.concurrent_reads import best_effort_each
 from ktui.adapters.changes.elections.forecast import Candidate, OfflinePartition
-from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort, unknown_to_none
+from ktui.adapters.changes.optional_reads import best_effort, optional_timeout_s, unknown_to_none
 from ktui.adapters.client.connections.codec import ApiKey
-from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.requests.replica_epochs import last_batch_epochs
 from ktui.adapters.client.requests.topic_partitions import ElrPartition, describe_topic_partitions
 from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.cluster.model import Mode
 from ktui.adapters.cluster.partitions import Partition
 from ktui.adapters.common.errors import AdapterError, NotSupportedError, WrongClusterError
-from ktui.adapters.groups.coverage import read_coverage
-from ktui.adapters.groups.model import GroupType
-from ktui.adapters.groups.reading import GROUPS_PER_REQUEST, batches, fetch_group_offsets
-from ktui.adapters.groups.requests.list_groups import list_groups
+from ktui.adapters.groups.directory import GroupDirectory
+from ktui.adapters.groups.topic_offsets import read_topic_offsets
 from ktui.frozen import frozen
 
 _GROUP_SCAN_TIMEOUT_S: Final = 10.0
@@ -135,29 +131,11 @@ async def read_candidates(
 
 async def read_commits(admin: AdminClient, topic: str, indexes: Sequence[int]) -> TopicCommits:
     """Read the offsets of all groups on these partitions. A coordinator that fails does not hide the others."""
+    timeout_s = optional_timeout_s(_GROUP_SCAN_TIMEOUT_S)
+    directory = GroupDirectory(admin.client, (await admin.identity()).brokers, broker_timeout_s=timeout_s)
+    found = await read_topic_offsets(directory, topic, indexes)
     commits: dict[int, dict[str, int]] = {index: {} for index in indexes}
-
-    async def scan(link: Link, broker: int) -> bool:
-        """Add the offsets of one coordinator's groups, and return whether all of them could be read."""
-        groups, is_complete = await list_groups(link, broker), True
-        for batch in batches(groups, GROUPS_PER_REQUEST):
-            for kind in GroupType:
-                names = [group.name for group in batch if group.type is kind]
-                results = await fetch_group_offsets(link, kind, names, {topic: indexes}) if names else {}
-                for group, offsets in results.items():
-                    if isinstance(offsets, AdapterError):
-                        is_complete = False
-                        continue
-                    for (name, index), committed in offsets.items():
-                        if name == topic and index in commits:
-                            commits[index][group] = committed.offset
-        return is_complete
-
-    results = await best_effort_each(
-        lambda broker: admin.client.on_broker(ApiKey.LIST_GROUPS, broker, partial(scan, broker=broker)),
-        (await admin.identity()).brokers,
-        within_s=_GROUP_SCAN_TIMEOUT_S,
-    )
-    coverage = await best_effort(read_coverage(admin.client))
-    has_coordinators = coverage is not UNKNOWN and not coverage.offline
-    return TopicCommits(commits, has_coordinators and all(result is True for result in results))
+    for one in found.groups:
+        for index, offset in one.offsets.items():
+            commits[index][one.group.name] = offset
+    return TopicCommits(commits, is_complete=not found.gaps)

@@ -25,9 +25,9 @@ async def group_config_warnings(admin: AdminClient, name: str, keys: Collection[
     if not keys:
         return []
     found = await best_effort(search_groups(admin, (name,)))
-    if found is UNKNOWN or (name not in found[0] and found[1]):
+    if found is UNKNOWN or found.possible_coordinators(name):
         return [f"Could not check whether group {name} exists."]
-    if (group := found[0].get(name)) is None:
+    if (group := found.groups.get(name)) is None:
         text = (
             f"Group {name} does not exist, or you are not authorized to describe it. Kafka keeps the configs for a "
             "future group, so check that the name is correct."

@@ -9,8 +9,7 @@ from functools import partial
 from typing import Final, TypeVar
 
 from ktui.adapters.changes.admin import AdminClient
-from ktui.adapters.changes.concurrent_reads import best_effort_each
-from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort
+from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort, optional_timeout_s
 from ktui.adapters.client.client import Send, before_change
 from ktui.adapters.client.connections.codec import ApiKey, supports
 from ktui.adapters.client.connections.link import Link
@@ -22,7 +21,6 @@ from ktui.adapters.client.protocol.error_codes import (
 )
 from ktui.adapters.client.retries import MAY_FOLLOW_APPEND, error_codes_in
 from ktui.adapters.client.types import TopicPartition
-from ktui.adapters.cluster.topic_names import OFFSETS_TOPIC
 from ktui.adapters.common.errors import (
     AdapterError,
     AuthorizationError,
@@ -34,12 +32,12 @@ from ktui.adapters.common.errors import (
 from ktui.adapters.common.formats import counted
 from ktui.adapters.common.request_errors import kafka_error
 from ktui.adapters.common.suggestions import STATUS
-from ktui.adapters.groups.coverage import read_coverage
+from ktui.adapters.groups.directory import GroupDirectory
 from ktui.adapters.groups.history.offsets_topic import OFFSETS
+from ktui.adapters.groups.listed_groups import ListedGroups
 from ktui.adapters.groups.model import GroupDescription, GroupListing, GroupType
 from ktui.adapters.groups.reading import GroupReport, read_groups
 from ktui.adapters.groups.requests.group_offsets import hidden_topics
-from ktui.adapters.groups.requests.list_groups import confirm_absence, list_groups
 from ktui.frozen import frozen
 
 T = TypeVar("T")
@@ -75,29 +73,41 @@ class CurrentGroup:
         return f"broker {self.listed.coordinator}, the group coordinator"
 
 
-async def find_group(admin: AdminClient, name: str, *, confirms_absence: bool = True) -> GroupListing:
-    """Return the group's listing, which names its coordinator. Raises RequestError if no broker lists the group.
+async def _directory(admin: AdminClient) -> GroupDirectory:
+    identity = await admin.client.avoiding_stale_brokers(admin.identity)
+    return GroupDirectory(admin.client, identity.brokers, broker_timeout_s=optional_timeout_s())
 
-    Without `confirms_absence`, it raises sooner, but can overlook a group whose coordinator is moving.
+
+def _raise_refusal(listed: ListedGroups) -> None:
+    """Raise a broker's refusal to list groups at all, which "there is no such group" would hide."""
+    for error in listed.errors.values():
+        if isinstance(error, WrongClusterError | NotSupportedError):
+            raise error
+
+
+async def listed_group(admin: AdminClient, name: str) -> GroupListing | None:
+    """Return the group's listing, which names its coordinator. None does not prove that the group is absent."""
+    listed = await (await _directory(admin)).list_unverified()
+    _raise_refusal(listed)
+    return listed.groups.get(name)
+
+
+async def search_groups(admin: AdminClient, names: Collection[str]) -> ListedGroups:
+    """Find the named groups. Raises RequestError if one that is not listed may exist without a coordinator.
+
+    Any other unlisted group is absent, unless it has `possible_coordinators`.
     """
-    listed, silent = await _list_confirming_absence(admin, [name] if confirms_absence else [])
-    if name not in listed:
-        await _reject_offline(admin, [name])
-        raise _not_found_error(name, silent, None if silent else await _similar_name(name, listed))
-    return listed[name]
+    listed = await (await _directory(admin)).find(names)
+    _raise_refusal(listed)
+    for name in names:
+        if (reason := listed.why_unavailable(name)) is not None:
+            code = ErrorCode.COORDINATOR_NOT_AVAILABLE
+            advice = "Try again." if listed.is_loading(name) else f"Check `{STATUS}`."
+            raise RequestError(code, error_code_name(code), f"Cannot read group {name}: {reason}. {advice}")
+    return listed
 
 
-async def _reject_offline(admin: AdminClient, unlisted: Collection[str]) -> None:
-    """Raise RequestError if a group that no broker lists may exist on a partition without a leader."""
-    if not unlisted or (coverage := await best_effort(read_coverage(admin.client))) is UNKNOWN:
-        return
-    for name in filter(coverage.is_offline, unlisted):
-        code = ErrorCode.COORDINATOR_NOT_AVAILABLE
-        text = f"Cannot read group {name}: its {OFFSETS_TOPIC} partition has no leader. Check `{STATUS}`."
-        raise RequestError(code, error_code_name(code), text)
-
-
-def _not_found_error(name: str, silent: Sequence[int], similar: str | None = None) -> RequestError:
+def _not_found_error(name: str, silent: Collection[int], similar: str | None = None) -> RequestError:
     """Return the error for a group that no broker lists. `silent` are the brokers that did not respond."""
     caveat = f" (broker {', '.join(map(str, silent))} did not respond)" if silent else ""
     code = ErrorCode.GROUP_ID_NOT_FOUND
@@ -111,90 +121,36 @@ async def _similar_name(name: str, names: Collection[str]) -> str | None:
     return next(iter(await asyncio.to_thread(get_close_matches, name, names, 1, _NAME_SIMILARITY)), None)
 
 
-async def search_groups(
-    admin: AdminClient, names: Collection[str]
-) -> tuple[dict[str, GroupListing], list[int]]:
-    """Send ListGroups to all brokers concurrently to find the named groups.
-
-    Returns the listings that were found, and the brokers that did not respond. Raises RequestError if one of the
-    groups has no coordinator.
-    """
-    listed, silent = await _list_all_groups(admin)
-    await _reject_offline(admin, [name for name in names if name not in listed])
-    return {name: group for name, group in listed.items() if name in names}, silent
-
-
-async def _list_confirming_absence(
-    admin: AdminClient, names: Collection[str]
-) -> tuple[dict[str, GroupListing], list[int]]:
-    """List all groups, and confirm the absence of any named group if every broker has responded."""
-
-    def is_absent(result: tuple[dict[str, GroupListing], list[int]]) -> bool:
-        listed, silent = result
-        return not silent and any(name not in listed for name in names)
-
-    return await confirm_absence(partial(_list_all_groups, admin), is_absent)
-
-
-async def _list_all_groups(admin: AdminClient) -> tuple[dict[str, GroupListing], list[int]]:
-    """Return all groups by name, and the brokers that did not respond."""
-    # The first listing counts, and a stale broker still lists the groups that it no longer coordinates.
-    identity = await admin.client.avoiding_stale_brokers(admin.identity)
-    brokers = sorted(identity.brokers, key=admin.client.is_stale)
-    refusals: list[AdapterError] = []
-
-    async def groups_of(broker: int) -> Sequence[GroupListing]:
-        try:
-            return await admin.client.on_broker(
-                ApiKey.LIST_GROUPS, broker, partial(list_groups, broker=broker)
-            )
-        except (WrongClusterError, NotSupportedError) as error:
-            refusals.append(error)
-            raise
-
-    listings = await best_effort_each(groups_of, brokers)
-    if refusals:  # This is the true reason, and "there is no such group" would hide it.
-        raise refusals[0]
-    found: dict[str, GroupListing] = {}
-    for groups in listings:
-        for group in () if groups is UNKNOWN else groups:
-            found.setdefault(group.name, group)
-    return found, [broker for broker, groups in zip(brokers, listings, strict=True) if groups is UNKNOWN]
-
-
 async def require_group(admin: AdminClient, name: str) -> CurrentGroup:
     """Fetch the members and offsets of an existing group.
 
     Raises RequestError if the group does not exist, and AuthorizationError if it may not be described.
     """
-    return await _describe_group(admin, await find_group(admin, name))
+    listed = await search_groups(admin, [name])
+    if name not in listed.groups:
+        silent = listed.possible_coordinators(name)
+        raise _not_found_error(name, silent, None if silent else await _similar_name(name, listed.groups))
+    return await _describe_group(admin, listed.groups[name])
 
 
 async def require_groups(admin: AdminClient, names: Sequence[str]) -> list[CurrentGroup]:
     """Fetch several groups like `require_group`, but share one listing among them."""
-    listed, silent = await _list_confirming_absence(admin, names)
-    await _reject_offline(admin, [name for name in names if name not in listed])
+    listed = await search_groups(admin, names)
     for name in names:
-        if name not in listed:
-            raise _not_found_error(name, silent)
-    return [await _describe_group(admin, listed[name]) for name in names]
+        if name not in listed.groups:
+            raise _not_found_error(name, listed.possible_coordinators(name))
+    return [await _describe_group(admin, listed.groups[name]) for name in names]
 
 
-async def fetch_group_or_new(
-    admin: AdminClient, name: str, *, confirms_absence: bool = False
-) -> CurrentGroup:
-    """Fetch a group's members and offsets, or return a new empty group if all brokers respond and none lists it.
-
-    With `confirms_absence`, a group whose coordinator is moving is found too, but a new group takes longer.
-    """
-    listed, silent = await _list_confirming_absence(admin, [name] if confirms_absence else [])
-    if name in listed:
-        return await _describe_group(admin, listed[name])
-    if silent:
-        return await require_group(admin, name)
-    await _reject_offline(admin, [name])
+async def fetch_group_or_new(admin: AdminClient, name: str) -> CurrentGroup:
+    """Fetch a group's members and offsets, or return a new empty group if no broker can have it."""
+    listed = await search_groups(admin, [name])
+    if name in listed.groups:
+        return await _describe_group(admin, listed.groups[name])
+    if silent := listed.possible_coordinators(name):
+        raise _not_found_error(name, silent)
     placeholder = GroupListing(name, _NO_COORDINATOR, GroupType.CLASSIC, "", None)
-    similar = await _similar_name(name, listed)
+    similar = await _similar_name(name, listed.groups)
     return CurrentGroup(
         placeholder, GroupDescription(name, "Empty", (), ""), {}, is_new=True, similar=similar
     )
@@ -299,7 +255,7 @@ async def send_to_coordinator(
     An existing group is found with ListGroups, because FindCoordinator can block while ZooKeeper is down.
     """
     try:
-        listed = (await before_change(_list_all_groups(admin)))[0].get(name)
+        listed = await before_change(listed_group(admin, name))
     except NotSupportedError:  # A server without ListGroups still answers FindCoordinator.
         listed = None
     coordinator = None if listed is None else listed.coordinator

@@ -236,7 +236,7 @@ async def _find_users(
 def consumer_warnings(readers: Sequence[ReadingGroup] | None) -> Iterator[str]:
     """Yield warnings that name the groups that are active or have lag. `readers` is None if they are unknown."""
     if readers is None:
-        yield f"{CONSUMERS_UNKNOWN}: a broker did not respond, or a coordinator is offline."
+        yield f"{CONSUMERS_UNKNOWN}: a broker did not respond, or a coordinator is offline or loading."
         return
     if active := [_describe_group(reader) for reader in readers if reader.is_active]:
         yield f"{CONSUMED_BY} {first_few(active, _MAX_NAMED_GROUPS)}."

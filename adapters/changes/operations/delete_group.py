@@ -173,8 +173,8 @@ async def _is_deleted(admin: AdminClient, group: str) -> bool:
     """Return whether no broker lists the group. Returns False if a broker did not respond, since it may still
     have the group.
     """
-    listed, silent = await search_groups(admin, (group,))
-    return not listed and not silent
+    listed = await search_groups(admin, (group,))
+    return group not in listed.groups and not listed.possible_coordinators(group)
 
 
 def _request_error(change: DeleteGroup, result: ChangeResult) -> RequestError:

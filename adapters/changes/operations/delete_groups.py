@@ -140,9 +140,8 @@ async def _wait_until_gone(context: ApplyContext, names: set[str]) -> set[str]:
     gone: set[str] = set()
 
     async def read_gone() -> set[str]:
-        listed, silent = await search_groups(context.admin, names)
-        if not silent:  # A broker that did not respond may still have any of the groups.
-            gone.update(names - listed.keys())
+        listed = await search_groups(context.admin, names)
+        gone.update(name for name in names - listed.groups.keys() if not listed.possible_coordinators(name))
         return gone
 
     if names:

@@ -143,7 +143,7 @@ class ResetOffsetsOperation(OffsetsOperation[ResetOffsets]):
     async def plan(self, context: PlanContext, change: ResetOffsets) -> PlanDraft:
         prefix = f"{change.group} was not changed"
         # The plan holds the only copy of the old offsets, so it must not mistake the group for a new one.
-        state = await _describe_group(context.admin, change, confirms_absence=True)
+        state = await _describe_group(context.admin, change)
         _check_group(change, state)
         change = replace(change, is_share_group=share_groups.is_share_group(state), coordinator_state=state)
         known = () if change.only else await share_groups.known_partitions(context.admin, state)
@@ -494,12 +494,10 @@ def _plan_lines(
         yield f"{counted(partition_count - len(moves), 'partition')} already at the target offset"
 
 
-async def _describe_group(
-    admin: AdminClient, change: ResetOffsets, *, confirms_absence: bool = False
-) -> CurrentGroup:
+async def _describe_group(admin: AdminClient, change: ResetOffsets) -> CurrentGroup:
     """Return the group's current state. A group that does not exist yet is allowed if the change names topics."""
     if change.only:
-        return await fetch_group_or_new(admin, change.group, confirms_absence=confirms_absence)
+        return await fetch_group_or_new(admin, change.group)
     try:
         return await require_group(admin, change.group)
     except RequestError as error:

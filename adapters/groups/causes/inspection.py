@@ -30,10 +30,9 @@ from ktui.adapters.groups.history.commits import Commits
 from ktui.adapters.groups.history.log_reader import ReadLimits, read_group_log
 from ktui.adapters.groups.history.model import GroupLog
 from ktui.adapters.groups.history.offsets_topic import OFFSETS, partition_of
-from ktui.adapters.groups.listing import list_confirming_absence
 from ktui.adapters.groups.log_offsets import Parts, group_by_leader_async
 from ktui.adapters.groups.model import GroupDescription, GroupListing, GroupType, Member
-from ktui.adapters.groups.oneshot import GroupReader, group_not_found_error
+from ktui.adapters.groups.oneshot import GroupReader, missing_group_error
 from ktui.adapters.groups.reading import GroupReport, read_groups
 from ktui.adapters.groups.requests.group_offsets import CommittedOffsets
 from ktui.adapters.groups.uncommitted import find_uncommitted, may_hold_records
@@ -76,7 +75,6 @@ class GroupInspection:
         self._snapshot = snapshot
         self._timeout_s = timeout_s
         self._listed: GroupListing | None = None
-        self._was_absent = False
         self._began_at = self._polled_at = time.time()
         self._commits_from = self._began_at
         """The time from which all commits are known."""
@@ -159,14 +157,12 @@ class GroupInspection:
         exist.
         """
         reader = GroupReader(self._pool, state.snapshot, timeout_s=self._timeout_s)
-        # The console keeps polling a group that does not exist, and must not list all groups twice each time.
-        expected = [] if self._was_absent else [self.group]
-        found = (await list_confirming_absence(reader, expected)).get(self.group)
-        self._was_absent = found is None
+        listed = await reader.search([self.group])
+        found = listed.groups.get(self.group)
         if found is None:
             issue = coordinator_issue(state.snapshot, self.group, reader.faults)
             if issue is None:
-                raise group_not_found_error(self.group, reader.faults)
+                raise missing_group_error(self.group, listed)
             if issue.part is not None or not self._may_be_busy(state, issue.broker, is_coordinator=True):
                 state.issues.append(issue)
         return found

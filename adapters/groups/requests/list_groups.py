@@ -6,9 +6,7 @@ Source: ListGroupsResponse.json of Kafka 4.4.
 
 from __future__ import annotations
 
-import asyncio
-from collections.abc import Awaitable, Callable
-from typing import Final, NamedTuple, TypeVar
+from typing import Final, NamedTuple
 
 from ktui.adapters.client.connections.codec import ApiKey, get_codec, negotiate_version
 from ktui.adapters.client.connections.link import Link
@@ -17,10 +15,6 @@ from ktui.adapters.client.protocol.primitive_types import WireReader, decoding
 from ktui.adapters.common.steps import Steps, StepTimer, run_steps
 from ktui.adapters.groups.model import GroupListing, GroupType
 
-T = TypeVar("T")
-
-_COORDINATOR_MOVE_S: Final = 0.5
-"""The time allowed for a group's coordinator to move. During the move, brokers omit the group without an error."""
 _MAX_VERSION: Final = 5
 _FIRST_WITH_THROTTLE: Final = 1
 _FIRST_FLEXIBLE: Final = 3
@@ -48,15 +42,6 @@ async def list_groups(link: Link, broker: int) -> tuple[GroupListing, ...]:
     body = codec.encode({"states_filter": [], "types_filter": []})
     data = await link.request(api, version, body, is_flexible=codec.is_flexible)
     return await run_steps(decode_groups(data, version, broker))
-
-
-async def confirm_absence(list_all: Callable[[], Awaitable[T]], is_absent: Callable[[T], bool]) -> T:
-    """List the groups, and list them once more if one is absent, because its coordinator may be moving."""
-    listed = await list_all()
-    if not is_absent(listed):
-        return listed
-    await asyncio.sleep(_COORDINATOR_MOVE_S)
-    return await list_all()
 
 
 def decode_groups(data: bytes, version: int, broker: int) -> Steps[tuple[GroupListing, ...]]:

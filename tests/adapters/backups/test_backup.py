@@ -207,8 +207,6 @@ async def test_newer_group_offsets_can_be_merged_into_a_finished_backup(
     assert saved.header.groups == {"stopped": {0: 1}, "moving": {0: 3}, "new": {0: 0}, "unread": {0: 2}}
     assert [note.rpartition(": ")[2] for note in saved.trailer.notes] == ["moving, new."]
     assert await values(result) == [b"a", b"b", b"c"]
-    await save_final_offsets(result, TopicGroups(errors=["broker 1: no response"]))
-    assert "broker 1: no response" in (await verify_backup(path)).trailer.notes[-1]
 
 
 async def test_backup_keeps_the_records_read_before_the_topic_was_deleted(

@@ -49,8 +49,6 @@ class InMemoryGroups:
     """The error code that OffsetFetch returns for a group."""
     refused: tuple[AclEntry, ...] = ()
     """ACLs that can be neither created nor deleted."""
-    empty_listings: int = 0
-    """The number of ListGroups requests that find no group, as while a coordinator moves."""
 
     def __post_init__(self) -> None:
         handlers: Mapping[ApiKey, Callable[[Any], Mapping[str, Any]]] = {
@@ -96,9 +94,6 @@ class InMemoryGroups:
 
     def _list(self, request: Any) -> Mapping[str, Any]:
         del request
-        if self.empty_listings:
-            self.empty_listings -= 1
-            return {"groups": []}
         return {
             "groups": [
                 {

@@ -6,7 +6,6 @@ import time
 from contextlib import nullcontext
 from dataclasses import replace
 from pathlib import Path
-from types import SimpleNamespace
 from unittest.mock import AsyncMock
 
 import pytest
@@ -34,6 +33,7 @@ from ktui.adapters.client.doubt import Doubt, Verdict
 from ktui.adapters.cluster.model import Mode
 from ktui.adapters.common.errors import GuardError, NoResponseError, RequestError
 from ktui.adapters.common.suggestions import split_commands
+from ktui.adapters.groups.coverage import Coverage
 from ktui.tui.cli.changes import run_change
 from tests.adapters.changes.in_memory_cluster import InMemoryCluster, with_orders
 from tests.adapters.changes.operations.group_stage import MEMBER, Stage
@@ -374,8 +374,8 @@ async def test_groups_that_go_offline_refuse_a_deletion_once(tmp_path: Path, mon
     stage = Stage(tmp_path)
     InMemoryCluster(stage.admin)
     plan = await stage.plan(change)
-    offline = AsyncMock(return_value=SimpleNamespace(gap="some groups are offline"))
-    monkeypatch.setattr("ktui.adapters.topic_users.groups.read_coverage", offline)
+    offline = AsyncMock(return_value=Coverage(leaders=(-1,), offline=frozenset({0})))
+    monkeypatch.setattr("ktui.adapters.groups.directory.read_coverage", offline)
     assert await refusal(stage, plan) is GuardName.OUTDATED
     plan = await stage.plan(change)
     assert readers.CONSUMERS_UNKNOWN in str(plan.warnings)

@@ -64,7 +64,7 @@ async def test_group_listing_reports_a_coordinator_that_never_becomes_ready() ->
         pool = pool_of({1: coordinator.address})
         reader = GroupReader(pool, snapshot_of({1: coordinator.address}), timeout_s=0.3)
         with pytest.raises(
-            RequestError, match=r"Group billing does not exist, .* \(broker 1 did not respond\)"
+            NoResponseError, match="cannot read group billing: its coordinator is still loading"
         ):
             await reader.find("billing")
         assert "still loading its groups" in reader.faults[0].reason

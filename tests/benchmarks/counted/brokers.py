@@ -231,7 +231,12 @@ class BusyCluster(SimulatedCluster):
             assignment = struct.pack(layout, 0, 1, len(topic), topic, PARTITIONS, *range(PARTITIONS), -1)
             return {"member_id": f"{name}-1", "client_id": name, "member_assignment": assignment}
 
-        return {"groups": [{**self._group(name), "members": [member(name)]} for name in request.groups]}
+        def describe(name: str) -> Values:
+            if name not in self._groups:
+                return {"group_id": name, "group_state": "Dead"}
+            return {**self._group(name), "members": [member(name)]}
+
+        return {"groups": map(describe, request.groups)}
 
     def _offset_fetch(self, request: Any, broker: int) -> Values:
         def commits(name: str) -> Values:

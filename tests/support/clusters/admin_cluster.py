@@ -224,7 +224,7 @@ _HANDLERS: Final[Mapping[int, tuple[int, Callable[[AdminCluster, int, Any], Valu
     ApiKey.INIT_PRODUCER_ID: (1, AdminCluster._init_producer_id),
     ApiKey.PRODUCE: (9, AdminCluster._produce),
     ApiKey.FIND_COORDINATOR: (4, AdminCluster._find_coordinator),
-    ApiKey.LIST_GROUPS: (5, AdminCluster._list_groups),
+    ApiKey.LIST_GROUPS: (5, lambda cluster, broker, request: cluster._list_groups(broker, request)),
     ApiKey.DESCRIBE_GROUPS: (5, AdminCluster._describe_groups),
     ApiKey.OFFSET_FETCH: (8, AdminCluster._offset_fetch),
     ApiKey.OFFSET_COMMIT: (8, AdminCluster._offset_commit),

@@ -108,7 +108,7 @@ def test_topic_list_takes_five_round_trips(
 @pytest.mark.parametrize(
     ("name", "users", "leaders"), [("audit", [], 1), ("orders", [GROUP], 3)], ids=["unused", "consumed"]
 )
-def test_topic_describe_takes_six_round_trips_including_the_consumer_group_lookup(
+def test_topic_describe_takes_seven_round_trips_including_the_consumer_group_lookup(
     cluster: SimulatedCluster,
     monkeypatch: pytest.MonkeyPatch,
     capfd: pytest.CaptureFixture[str],
@@ -120,14 +120,14 @@ def test_topic_describe_takes_six_round_trips_including_the_consumer_group_looku
     (topic,) = json.loads(capfd.readouterr().out)["topics"]
     assert [partition["latest"] for partition in topic["partitions"]] == [RECORDS] * len(TOPICS[name])
     assert ([user["name"] for user in topic["users"]], topic["users_not_checked"]) == (users, [])
-    assert (result, cluster.connections) == ((0, 6), 3)
+    assert (result, cluster.connections) == ((0, 7), 3)
     assert cluster.counts() == {
-        "ApiVersions": 4,
-        "DescribeCluster": 3,
+        "ApiVersions": 5,
+        "DescribeCluster": 4,
         "DescribeConfigs": 5,
-        "DescribeGroups": 1,
+        "DescribeGroups": 4,
         "DescribeLogDirs": 3,
-        "DescribeQuorum": 2,
+        "DescribeQuorum": 3,
         "DescribeTopicPartitions": 2,
         "ListGroups": 3,
         "ListOffsets": 2 * leaders,
@@ -137,13 +137,13 @@ def test_topic_describe_takes_six_round_trips_including_the_consumer_group_looku
     }
 
 
-def test_topic_describe_takes_seven_round_trips_if_there_are_many_consumer_groups(
+def test_topic_describe_takes_eight_round_trips_if_there_are_many_consumer_groups(
     cluster: SimulatedCluster, monkeypatch: pytest.MonkeyPatch, capfd: pytest.CaptureFixture[str]
 ) -> None:
     monkeypatch.setattr("ktui.adapters.topic_users.groups._MAX_GROUPS_READ_WHOLE", 0)
     result = cluster.run(describe_topics(cluster.target, ["orders"], as_json=True), monkeypatch)
     (topic,) = json.loads(capfd.readouterr().out)["topics"]
-    assert ([user["name"] for user in topic["users"]], result) == ([GROUP], (0, 7))
+    assert ([user["name"] for user in topic["users"]], result) == ([GROUP], (0, 8))
 
 
 @pytest.mark.usefixtures("one_input_line")
@@ -173,17 +173,17 @@ def test_refused_produce_requests_no_producer_id(
     assert not cluster.counts().keys() & {"InitProducerId", "Produce"}
 
 
-def test_group_list_with_lag_takes_seven_round_trips(
+def test_group_list_with_lag_takes_eight_round_trips(
     cluster: SimulatedCluster, monkeypatch: pytest.MonkeyPatch, capfd: pytest.CaptureFixture[str]
 ) -> None:
     result = cluster.run(list_groups(cluster.target, with_lag=True, as_json=True), monkeypatch)
     (group,) = json.loads(capfd.readouterr().out)["groups"]
     assert (group["lag"], group["behind_s"] is not None) == (RECORDS - 1, True)
-    assert (result, cluster.connections) == ((0, 7), 3)
+    assert (result, cluster.connections) == ((0, 8), 3)
     assert cluster.counts() == {
         "ApiVersions": 4,
         "DescribeCluster": 1,
-        "DescribeGroups": 1,
+        "DescribeGroups": 4,
         "Fetch": 1,
         "ListGroups": 3,
         "ListOffsets": 6,
@@ -199,7 +199,7 @@ def test_group_list_reads_all_batches_of_a_coordinator_in_one_round_trip(
     groups = [{"group_id": name, "protocol_type": "consumer", "group_type": "classic"} for name in names]
     cluster.overrides[3, ApiKey.LIST_GROUPS] = {"groups": groups}
     cluster.run(list_groups(cluster.target, with_lag=True, as_json=True), monkeypatch)
-    assert [round(each.sent_at) for each in cluster.requests if each.api == "OffsetFetch"] == [5, 5, 5]
+    assert [round(each.sent_at) for each in cluster.requests if each.api == "OffsetFetch"] == [6, 6, 6]
 
 
 def test_group_describe_takes_seven_round_trips_and_reads_commits_then_ends_then_records(
@@ -253,7 +253,7 @@ def test_unanswered_early_fetch_hides_no_lag_and_is_awaited_only_if_there_is_som
     cluster.held = {(1, ApiKey.FETCH)}
     _, round_trips = cluster.run(list_groups(cluster.target, with_lag=True, as_json=True), monkeypatch)
     (group,) = json.loads(capfd.readouterr().out)["groups"]
-    assert (group["lag"], round_trips > 7) == (RECORDS - committed, committed < RECORDS)
+    assert (group["lag"], round_trips > 8) == (RECORDS - committed, committed < RECORDS)
 
 
 @pytest.mark.parametrize(("name", "round_trips"), [("refunds", 9), ("refunds.eu", 10)])

@@ -2,15 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 
 from ktui.adapters.client.client import KafkaClient
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import NoResponseError
-from ktui.adapters.groups.availability import OFFLINE_FAILURE_KEY, Availability
 from ktui.adapters.groups.history.commit_patterns import CommitPatternReader
-from ktui.adapters.groups.listing import list_confirming_absence
-from ktui.adapters.groups.oneshot import GroupReader, offline_group_message
+from ktui.adapters.groups.oneshot import GroupReader, unavailable_group_message
 from ktui.adapters.live.oneshot import require_topics
 from ktui.adapters.mirror.checkpoints import mark_standby_groups
 from ktui.adapters.polling.scope import COORDINATORS
@@ -30,7 +28,7 @@ async def describe_groups(
 ) -> int:
     """Describe the named groups and return the exit code.
 
-    The code is nonzero if a group does not exist, its coordinator is offline, or a missing permission hides
+    The code is nonzero if a group does not exist, its coordinator is offline or loading, or a missing permission hides
     part of its lag.
     """
     requested = list(dict.fromkeys(names))
@@ -43,16 +41,14 @@ async def describe_groups(
             load_topics=cluster.load_topics,
             prefetch=prefetch,
         )
-        known = await list_confirming_absence(reader, requested)
+        listed = await reader.search(requested)
+        known = listed.groups
         groups = [known[name] for name in requested if name in known]
-        offline = [
-            name for name in requested if name not in known and Availability(snapshot).is_offline(name)
-        ]
-        if offline and not groups:
-            raise NoResponseError("; ".join(map(offline_group_message, offline)))
-        require_response(
-            [fault for fault in reader.faults if (fault.what, fault.where) != OFFLINE_FAILURE_KEY], groups
-        )
+        unavailable = {name: text for name in requested if (text := unavailable_group_message(name, listed))}
+        if unavailable and not groups:
+            raise NoResponseError("; ".join(unavailable.values()))
+        if any(map(listed.possible_coordinators, requested)):
+            require_response([gap for gap in listed.gaps if gap.broker is not None], groups)
         if not as_json:
             reader.prefetch_settings()
         details = await reader.details(groups, over_s=over_s)
@@ -68,20 +64,20 @@ async def describe_groups(
             print_text(describe_lines(group, detail, settings, is_coloured=supports_colour()))
         print_read_failures(reader.faults)
     missing = [name for name in requested if name not in known]
-    _print_missing(missing, offline, list(known))
+    _print_missing(missing, unavailable, list(known))
     if reason is not None:
         print_error(reason)
-    if offline:
+    if unavailable:
         return ExitCode.NO_CONNECTION
     is_hidden = any(detail.is_partial for detail in details.values())
     return ExitCode.REFUSED if missing or is_hidden else ExitCode.DONE
 
 
-def _print_missing(missing: Sequence[str], offline: Sequence[str], known: Sequence[str]) -> None:
+def _print_missing(missing: Sequence[str], unavailable: Mapping[str, str], known: Sequence[str]) -> None:
     """Print why each missing group was not found."""
-    for name in offline:
-        print_error(safe(offline_group_message(name)))
-    if absent := [name for name in missing if name not in offline]:
+    for text in unavailable.values():
+        print_error(safe(text))
+    if absent := [name for name in missing if name not in unavailable]:
         from ktui.tui.cli.missing_names import missing_messages
 
         for message in missing_messages("Group", absent, known):

@@ -143,6 +143,12 @@ def join_group(cluster: WiredCluster) -> None:
     cluster.active_groups.add(GROUP)
 
 
+def restart_coordinator(cluster: WiredCluster) -> None:
+    """Leave `__consumer_offsets` with a leader whose coordinator has not taken over."""
+    cluster.create("__consumer_offsets")
+    cluster.coordinator = 0
+
+
 def coordinate_on(broker: int) -> Fault:
     return lambda cluster: setattr(cluster, "coordinator", broker)
 

@@ -136,6 +136,10 @@ def after(api: ApiKey) -> Trigger:
     return lambda scenario: api in scenario.requests[:-1]
 
 
+def after_requests(api: ApiKey, count: int) -> Trigger:
+    return lambda scenario: scenario.requests.count(api) > count
+
+
 def after_backup(topic: str) -> Trigger:
     return lambda _: any(BACKUPS.glob(f"{topic}-*.gz"))
 

@@ -42,6 +42,7 @@ from tests.adapters.changes.destructive.scenario import (
     after_backup,
     after_final_offsets,
     after_plan,
+    after_requests,
     at_start,
     backed_up,
     before,
@@ -75,6 +76,7 @@ STALE_LEADER: Final = faults.together(faults.cut_off(BOOTSTRAP), faults.produce(
 GROWN_ON_NEW_LEADER: Final = (ORDERS[0], [*ORDERS[1], LATE])
 DISPUTE: Final = faults.together(faults.freeze(1), faults.freeze(BOOTSTRAP), RECREATE)
 """Two brokers that are still registered have missed the recreation of the topic."""
+NO_COMMITS: Final = {"__consumer_offsets": [[]]}
 TIER_INDEX: Final = "__remote_log_metadata"
 
 DELETE: Final = DeleteTopic("orders", backup_directory=BACKUPS)
@@ -101,6 +103,22 @@ DELETE_TOPIC: Final = {
         {"orders": GROWN},
         {"orders": ORDERS},
         {("orders", 0): 7},
+    ),
+    "coordinator takes over late": Row(
+        DELETE,
+        {
+            after_plan: faults.restart_coordinator,
+            after_requests(ApiKey.DESCRIBE_GROUPS, 20): faults.coordinate_on(3),
+        },
+        DONE,
+        {"orders": None, **NO_COMMITS},
+        {"orders": ORDERS},
+    ),
+    "coordinator has not taken over": Row(
+        DELETE, {at_start: faults.restart_coordinator}, KEPT, NO_COMMITS, {"orders": ORDERS}
+    ),
+    "coordinator restarts during the backup": Row(
+        DELETE, {before(ApiKey.FETCH): faults.restart_coordinator}, KEPT, NO_COMMITS, {"orders": ORDERS}
     ),
     "throttled deletion": Row(
         DELETE, {at_start: faults.throttle_deletion}, DONE, {"orders": None}, {"orders": ORDERS}

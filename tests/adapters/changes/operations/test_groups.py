@@ -207,18 +207,6 @@ async def test_changing_a_nonexistent_group_is_refused(stage: Stage, change: Cha
     assert ("specify its topics" in refusal) is isinstance(change, ResetOffsets)
 
 
-@pytest.mark.parametrize(
-    "change", [*CHANGES, ResetOffsets("billing", ResetTarget.LATEST, only=(("orders", None),))]
-)
-async def test_plan_finds_a_group_that_no_broker_lists_while_its_coordinator_moves(
-    stage: Stage, change: Change
-) -> None:
-    usual = await stage.plan(change)
-    stage.groups.empty_listings = len((await stage.admin.identity()).brokers)
-    plan = await stage.plan(change)
-    assert (plan.facts, plan.warnings, stage.groups.empty_listings) == (usual.facts, usual.warnings, 0)
-
-
 async def test_offset_reset_creates_a_group_that_does_not_exist_yet(
     stage: Stage, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -423,7 +411,7 @@ async def test_topic_deletion_plan_warns_that_consumers_are_unknown_if_a_coordin
     offline = (replace(orders.partitions[0], leader=-1),)
     stage.admin.topics["__consumer_offsets"] = replace(orders, name="__consumer_offsets", partitions=offline)
     plan = await stage.plan(DeleteTopic("orders"))
-    assert plan.warnings[0].endswith("or a coordinator is offline.")
+    assert plan.warnings[0].endswith("or a coordinator is offline or loading.")
     stage.admin.brokers = {1: "one:9092"}
     stage.groups.members["billing"] = [MEMBER]
     plan = await stage.plan(DeleteTopic("orders"))

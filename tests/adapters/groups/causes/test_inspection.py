@@ -4,10 +4,12 @@ from __future__ import annotations
 
 from array import array
 from collections.abc import Mapping
+from contextlib import nullcontext
 from typing import Any
 
 import pytest
 
+from ktui.adapters.client.connections.gate.activity import automatic
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.common.errors import RequestError
 from ktui.adapters.groups.causes import inspection
@@ -72,7 +74,11 @@ async def test_absence_of_the_group_is_confirmed_once_and_not_at_every_poll() ->
         pool = pool_of(brokers)
         watching = GroupInspection(pool, lambda: snapshot_of(brokers), "g", timeout_s=PATIENCE_S)
         for total in (2, 3, 4):
-            with pytest.raises(RequestError, match="does not exist"):
+            # As in the console, only the first poll is the user's.
+            with (
+                automatic() if requests else nullcontext(),
+                pytest.raises(RequestError, match="does not exist"),
+            ):
                 await watching.poll()
             assert len(requests) == total
         await pool.close()

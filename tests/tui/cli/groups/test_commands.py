@@ -5,7 +5,6 @@ from collections.abc import AsyncIterator, Iterable, Sequence
 from contextlib import asynccontextmanager
 from dataclasses import replace
 from typing import Any
-from unittest.mock import AsyncMock
 
 import pytest
 
@@ -13,6 +12,8 @@ from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.model import ClusterSnapshot, ReadFailure
 from ktui.adapters.cluster.topics import TopicSettings
 from ktui.adapters.common.errors import NoResponseError
+from ktui.adapters.groups.coverage import Coverage
+from ktui.adapters.groups.listed_groups import ListedGroups
 from ktui.adapters.groups.model import GroupDetail, GroupListing
 from ktui.tui.cli.groups import listing, opening
 from ktui.tui.cli.groups import reading as group_reading
@@ -29,12 +30,16 @@ class Reader:
 
     faults: tuple[ReadFailure, ...] = ()
     known = view().by_name
+    unloaded: frozenset[str] = frozenset()
     watched_s: float | None = None
 
     def __init__(self, pool: object, snapshot: object, *, timeout_s: float, **_: object) -> None: ...
 
     async def list_all(self) -> dict[str, GroupListing]:
         return dict(self.known)
+
+    async def search(self, names: Sequence[str]) -> ListedGroups:
+        return ListedGroups(self.known, {}, Coverage(), frozenset(), self.unloaded)
 
     async def details(
         self, groups: Sequence[GroupListing], *, over_s: float | None = None
@@ -105,15 +110,15 @@ async def test_group_list_json_includes_lag_and_the_brokers_that_could_not_be_qu
     assert report["faults"][0]["where"] == "broker 2"
 
 
-@pytest.mark.parametrize("has_failed", [False, True])
-async def test_group_describe_lists_again_for_a_missing_group_unless_a_broker_has_failed(
-    monkeypatch: pytest.MonkeyPatch, has_failed: bool
+async def test_group_describe_does_not_call_a_group_missing_while_its_coordinator_loads(
+    capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    without_billing = {"archiver": Reader.known["archiver"]}
-    monkeypatch.setattr(Reader, "list_all", AsyncMock(side_effect=[without_billing, Reader.known]))
-    monkeypatch.setattr(Reader, "faults", (FAULT,) * has_failed)
-    code = await describe_groups(ConnectionConfig(), ["archiver", "billing"], over_s=None, as_json=True)
-    assert (code == 0, Reader.list_all.await_count) == ((False, 1) if has_failed else (True, 2))
+    monkeypatch.setattr(Reader, "unloaded", frozenset({"late"}))
+    message = "cannot read group late: its coordinator is still loading or moving"
+    assert await describe_groups(ConnectionConfig(), ["billing", "late"], over_s=None, as_json=False) == 2
+    assert capsys.readouterr().err == f"ktui: {message} (try again, or raise --timeout)\n"
+    with pytest.raises(NoResponseError, match=message):
+        await describe_groups(ConnectionConfig(), ["late"], over_s=None, as_json=False)
 
 
 async def test_group_describe_prints_existing_groups_and_an_error_for_a_missing_group(
@@ -172,6 +177,9 @@ async def test_group_list_reports_lost_records_outside_the_table(
 async def test_group_lag_is_unknown_if_a_committed_offset_is_beyond_the_log_end(
     capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
+    async def search(self, names: Sequence[str]) -> ListedGroups:
+        return ListedGroups(self.known, {}, Coverage(), frozenset(), self.unloaded)
+
     async def details(*_: object, **__: object) -> dict[str, GroupDetail]:
         return {"lost": LOST}
 
@@ -200,6 +208,9 @@ async def test_group_describe_exits_1_with_unknown_lag_if_acls_hide_a_consumed_t
 ) -> None:
     hidden = replace(part(0, None, None), topic="secret", is_hidden=True)
     seen = replace(detail("billing", part(1, 5, 5), hidden), is_partial=True, reason="needs Describe")
+
+    async def search(self, names: Sequence[str]) -> ListedGroups:
+        return ListedGroups(self.known, {}, Coverage(), frozenset(), self.unloaded)
 
     async def details(*_: object, **__: object) -> dict[str, GroupDetail]:
         return {"billing": seen}
