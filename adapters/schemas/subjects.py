@@ -167,6 +167,15 @@ def possible_topics(subject: str) -> tuple[str, ...]:
     return tuple("-".join(parts[:end]) for end in range(1, len(parts)))
 
 
+class SubjectConfig(NamedTuple):
+    """The settings that a subject has of its own."""
+
+    alias_target: str | None
+    """The subject that Confluent's registry substitutes for this one in every request."""
+    settings: Mapping[str, object] | None
+    """The registry's response, or None if it is unknown."""
+
+
 class SubjectRegistry:
     """A blocking client for a Schema Registry's subjects, versions and compatibility levels.
 
@@ -281,15 +290,17 @@ class SubjectRegistry:
             sorted(key for key, value in response.items() if key not in _LEVEL_KEYS and value is not None)
         )
 
-    def alias_target(self, name: str) -> str | None:
-        """Return the subject that Confluent's registry substitutes for this one in every request, or None."""
+    def subject_config(self, name: str) -> SubjectConfig:
+        """Return the subject's own config, or only its alias if the config cannot be read."""
         try:
-            alias = self._client.request_object("the config", f"/config/{quote(name, safe='')}").get("alias")
+            response = self._client.request_object("the config", f"/config/{quote(name, safe='')}")
         except (RegistryNotFoundError, RegistryEndpointError):
-            return None
+            return SubjectConfig(None, {})
         except RegistryRejectedError:  # Reading a schema takes another permission.
-            return self._subject_of_latest_version(name)
-        return None if not alias or alias == name else str(alias)
+            return SubjectConfig(self._subject_of_latest_version(name), None)
+        alias = response.get("alias")
+        settings = {key: value for key, value in response.items() if value is not None}
+        return SubjectConfig(None if not alias or alias == name else str(alias), settings)
 
     def _subject_of_latest_version(self, name: str) -> str | None:
         """Return the subject of the latest version, or None unless it differs from the requested one."""

@@ -6,18 +6,20 @@ Confluent's registry only permanently deletes schemas that are already soft-dele
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Sequence
-from dataclasses import replace
+import json
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import field, replace
 from functools import partial
 from typing import Final
 
 from ktui.adapters.changes.change import Confirmation, DocumentedChange
 from ktui.adapters.changes.evidence import ChangeEvidence, Proof, acknowledged_evidence
 from ktui.adapters.changes.operation import ApplyContext, PlanContext
-from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort, unknown_to_none
+from ktui.adapters.changes.optional_reads import UNKNOWN, Unknown, best_effort, unknown_to_none
 from ktui.adapters.changes.plan import ChangePlan, PlanDraft
 from ktui.adapters.changes.preconditions import Precondition, Preconditions, unchanged
 from ktui.adapters.changes.schemas.schema_operation import SchemaChange, SchemaOperation
+from ktui.adapters.changes.topics.configs import mask_secret_config
 from ktui.adapters.common.errors import AdapterError, ConfigError, NothingToDoError, RequestError
 from ktui.adapters.common.formats import plural
 from ktui.adapters.common.request_errors import PreconditionError
@@ -27,6 +29,7 @@ from ktui.adapters.records.decoding.registry_client import RegistryEndpointError
 from ktui.adapters.schemas.subjects import (
     NotInRegistryError,
     RegistryStatusError,
+    SubjectConfig,
     SubjectVersion,
     call_registry,
     format_ranges,
@@ -48,6 +51,8 @@ class DeleteSchema(SchemaChange):
     for_good: bool = False
     numbers: tuple[int, ...] | None = None
     """The version numbers that the plan covers."""
+    erased_config: Mapping[str, object] | None = field(default=None, compare=False)
+    """The subject's config without its secrets, if the deletion erases one. Set during planning."""
 
     @property
     def text(self) -> str:
@@ -132,11 +137,15 @@ class DeleteSchemaOperation(SchemaOperation[DeleteSchema]):
 
     async def plan(self, context: PlanContext, change: DeleteSchema) -> PlanDraft:
         prefix = f"{change.text} was not deleted"
-        active = await call_registry(partial(change.remaining_versions, with_deleted=False))
+        whole_subject = replace(change, version=None)
+        all_active = await call_registry(partial(whole_subject.remaining_versions, with_deleted=False))
+        active = tuple(number for number in all_active if change.version in (None, number))
         versions = await change.affected_versions()
         if not versions:
             raise RequestError(404, "NOT_IN_REGISTRY", f"{prefix}: it is not in the registry.")
-        alias_warnings = await _check_not_an_alias(context, change)
+        read_config = call_registry(partial(change.registry.subject_config, change.subject))
+        config = await best_effort(read_config, within_s=context.target.timeout_s)
+        alias_warnings = _check_not_an_alias(change, config)
         if not active and not change.for_good:
             raise NothingToDoError(
                 f"{prefix}: it is already soft-deleted and can only be deleted permanently."
@@ -151,26 +160,24 @@ class DeleteSchemaOperation(SchemaOperation[DeleteSchema]):
         if referrer is UNKNOWN and change.for_good:
             text = f"{prefix}: the registry did not report whether other schemas reference it."
             raise PreconditionError("REFERENCES_UNKNOWN", text)
-        warnings = (
-            ["Records written with this schema can no longer be decoded once it is deleted."]
-            if change.for_good
-            else []
-        )
-        if referrer is UNKNOWN:
-            warnings.append("The registry did not report whether other schemas reference this schema.")
+        lost_settings = config.settings if config is not UNKNOWN and active == all_active else {}
+        erased = _without_secrets(lost_settings) if lost_settings else None
+        change = replace(change, numbers=versions, erased_config=erased)
         path = change.subject if change.version is None else f"{change.subject}/versions/{change.version}"
         draft = PlanDraft(
-            replace(change, numbers=versions),
+            change,
             request=f"DELETE /subjects/{path}{'?permanent=true' if change.for_good else ''}",
             receiver=change.registry.url,
-            undo="not possible."
-            if change.for_good
-            else "Register the same schema again. It will get the same ID.",
+            undo=_undo_text(change),
             facts=(f"{change.subject}   {plural(len(versions), 'version')} {format_ranges(versions)}",),
-            warnings=(*warnings, *alias_warnings),
+            warnings=(*_warnings(change, referrer, lost_settings), *alias_warnings),
             preconditions=(_unreferenced(change, versions, unknown_to_none(referrer)),),
         )
         return await self.checked(context, draft)
+
+    def parameters(self, plan: ChangePlan, change: DeleteSchema) -> Mapping[str, object]:
+        erased = {"config": change.erased_config} if change.erased_config else {}
+        return {**super().parameters(plan, change), **erased}
 
     def preconditions(self, change: DeleteSchema) -> Preconditions:
         not_done = f"{change.text} was not deleted"
@@ -219,13 +226,47 @@ class DeleteSchemaOperation(SchemaOperation[DeleteSchema]):
         )
 
 
-async def _check_not_an_alias(context: PlanContext, change: DeleteSchema) -> tuple[str, ...]:
+def _warnings(
+    change: DeleteSchema, referrer: object, lost_settings: Mapping[str, object] | None
+) -> Iterator[str]:
+    if change.for_good:
+        yield "Records written with this schema can no longer be decoded once it is deleted."
+    if referrer is UNKNOWN:
+        yield "The registry did not report whether other schemas reference this schema."
+    # Confluent's registry does this on a soft deletion up to 8.0, and on a permanent one after that.
+    erasure = f"No version will be left, so the registry may also erase the config of {change.subject}"
+    if lost_settings is None:
+        yield f"{erasure}, which could not be read."
+    elif change.erased_config:
+        yield f"{erasure}: {json.dumps(change.erased_config)}"
+
+
+def _undo_text(change: DeleteSchema) -> str:
+    text = "not possible." if change.for_good else "Register the same schema again. It will get the same ID."
+    if not change.erased_config:
+        return text
+    return f"{text} To restore the subject's config, set it to {json.dumps(change.erased_config)}"
+
+
+def _without_secrets(settings: Mapping[str, object]) -> dict[str, object]:
+    """Mask the secrets in a config. The parameters of an encryption rule can hold credentials."""
+
+    def masked(key: str, value: object) -> object:
+        if isinstance(value, Mapping):
+            return _without_secrets(value)
+        if isinstance(value, list):
+            return [masked(key, item) for item in value]
+        return mask_secret_config(key, value, ()) if isinstance(value, str) else value
+
+    return {key: masked(key, value) for key, value in settings.items()}
+
+
+def _check_not_an_alias(change: DeleteSchema, config: SubjectConfig | Unknown) -> tuple[str, ...]:
     """Refuse to delete through an alias, and return a warning if a soft deletion may go through one.
 
     The guards and the confirmation would cover only the alias, while the registry deletes its target.
     """
-    read = call_registry(partial(change.registry.alias_target, change.subject))
-    target = await best_effort(read, within_s=context.target.timeout_s)
+    target = UNKNOWN if config is UNKNOWN else config.alias_target
     if target is UNKNOWN and change.for_good:
         text = (
             f"{change.text} was not deleted: the registry did not report whether it is an alias. Try again."

@@ -12,7 +12,7 @@ from typing import Final
 from ktui.adapters.changes.change import DocumentedChange
 from ktui.adapters.changes.evidence import ChangeEvidence, Proof
 from ktui.adapters.changes.operation import ApplyContext, PlanContext
-from ktui.adapters.changes.optional_reads import best_effort, unknown_to_none
+from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort
 from ktui.adapters.changes.plan import ChangePlan, PlanDraft
 from ktui.adapters.changes.schemas.schema_operation import SchemaChange, SchemaOperation
 from ktui.adapters.common.errors import ConfigError, NothingToDoError, RequestError
@@ -114,8 +114,8 @@ class RegisterSchemaOperation(SchemaOperation[RegisterSchema]):
                 409, "INCOMPATIBLE", f"{prefix}: it violates {found.rule} compatibility: {found.reason}."
             )
         summary = "new subject" if latest is None else f"follows version {latest.number} ({found.rule})"
-        read_alias = call_registry(partial(change.registry.alias_target, change.subject))
-        target = unknown_to_none(await best_effort(read_alias))
+        config = await best_effort(call_registry(partial(change.registry.subject_config, change.subject)))
+        target = None if config is UNKNOWN else config.alias_target
         return PlanDraft(
             change,
             request=f"POST /subjects/{change.subject}/versions",

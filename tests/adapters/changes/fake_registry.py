@@ -8,6 +8,7 @@ from ktui.adapters.schemas.subjects import (
     SchemaReference,
     SchemaVerdict,
     SchemaVersion,
+    SubjectConfig,
     SubjectRegistry,
     SubjectVersion,
     VersionExtras,
@@ -21,8 +22,8 @@ class FakeRegistry(SubjectRegistry):
         del self._client  # A method that is not faked must fail instead of connecting to that host.
         self.reset_for(FakeAdmin())
 
-    def alias_target(self, name: str) -> None:
-        return None
+    def subject_config(self, name: str) -> SubjectConfig:
+        return SubjectConfig(None, {})
 
     def reset_for(self, admin: FakeAdmin) -> None:
         self._admin, self._texts = admin, ['"string"']

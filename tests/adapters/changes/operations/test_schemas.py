@@ -423,7 +423,28 @@ async def test_deletion_through_an_alias_is_refused_and_names_the_target(
     with pytest.raises(RequestError, match="orders-value") as raised:
         await operator.plan(DeleteSchema(registry, "old-value"))
     assert (raised.value.name, server.changes) == ("SUBJECT_IS_ALIAS", [])
+    assert "alias" not in str((await operator.plan(DeleteSchema(registry, "orders-value"))).warnings)
+
+
+async def test_deleting_the_last_version_keeps_the_subject_config_in_the_plan_and_the_audit_log(
+    server, registry, operator
+):
     assert (await operator.plan(DeleteSchema(registry, "orders-value"))).warnings == ()
+    server.rules["orders-value"] = "FULL_TRANSITIVE"
+    server.beside["orders-value"] = {"defaultRuleSet": {"domainRules": [{"params": {"secret": "s3cr3t"}}]}}
+    *earlier, last = registry.version_numbers("orders-value", with_deleted=False)
+    assert earlier
+    for version in earlier:
+        plan = await operator.plan(DeleteSchema(registry, "orders-value", version))
+        assert plan.warnings == ()
+        await operator.apply(plan, typed="orders-value")
+    plan = await operator.plan(DeleteSchema(registry, "orders-value", last))
+    await operator.apply(plan, typed="orders-value")
+    for text in (*plan.warnings, plan.undo, (operator.state_directory / "audit.jsonl").read_text()):
+        assert "FULL_TRANSITIVE" in text
+        assert "domainRules" in text
+        assert "s3cr3t" not in text
+    assert plan.warnings
 
 
 async def test_only_a_soft_deletion_is_planned_if_the_subject_may_be_an_alias(server, registry, operator):
