@@ -1,7 +1,4 @@
-"""Members that the source names in a string, where a rename would select a fallback instead of raising an error.
-
-Most are optional, because another program's implementation of a protocol need not have them.
-"""
+"""Members that the source names in a string, where a rename would select a fallback instead of raising an error."""
 
 from __future__ import annotations
 
@@ -12,9 +9,8 @@ from pathlib import Path
 
 import pytest
 
-from ktui.adapters.client.connections.gate.gate import gate_of
 from ktui.adapters.client.connections.lane import Lane
-from ktui.adapters.client.connections.pool import AnyLink, BrokerPool, NodeLink
+from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.cluster.topics import TopicChunk, TopicMap
 from ktui.adapters.live.connect import LiveCluster
@@ -26,9 +22,6 @@ from ktui.tui.cli.help_pages import CommandGroup
 
 ROOT = Path(__file__).parents[1]
 OPTIONAL_MEMBERS = [
-    (NodeLink, "controller_address"),  # gate/denials.py
-    (NodeLink, "address"),  # confirmation/confirm.py
-    (AnyLink, "address"),
     (KtuiApp, "repaint"),  # application/dispatch.py
     (KtuiApp, "redraw_screen"),  # tty/base_app.py
 ]
@@ -56,11 +49,7 @@ PRIVATE_NAMES_OF_LIBRARIES = {
 def test_a_pool_its_links_and_its_siblings_share_one_traffic_limit() -> None:
     pool = BrokerPool(())
     links = pool.link(1, Lane.READ, timeout_s=1), pool.bootstrap_link(Lane.READ, timeout_s=1)
-    assert all(gate_of(owner) is pool.gate for owner in (pool, pool.sibling(), *links))
-
-
-def test_another_implementation_of_a_pool_needs_no_gate() -> None:
-    assert gate_of(object()).budget is None
+    assert all(owner.gate is pool.gate for owner in (pool, pool.sibling(), *links))
 
 
 @pytest.mark.parametrize(("owner", "name"), OPTIONAL_MEMBERS)

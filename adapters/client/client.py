@@ -18,7 +18,6 @@ from ktui.adapters.client.connections.gate.gate import RequestGate, gate_of
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.connections.link_pool import LinkPool as LinkPool
-from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.connections.stale_brokers import stale_broker_error
 from ktui.adapters.client.doubt import Doubt
 from ktui.adapters.client.lanes import lane_for
@@ -137,11 +136,11 @@ class KafkaClient:
     @property
     def pipelines_reads(self) -> bool:
         """Whether concurrent reads share a round trip to a distant cluster, so that it pays to send them early."""
-        return isinstance(self._pool, BrokerPool) and self._pool.pipelines_reads
+        return self._pool.pipelines_reads
 
     def known_brokers(self) -> list[int]:
-        """Return the brokers that the latest metadata listed, if the pool keeps them."""
-        return list(self._pool.known()) if isinstance(self._pool, BrokerPool) else []
+        """Return the brokers that the latest metadata listed."""
+        return list(self._pool.known())
 
     async def metadata(self) -> MetadataHeader:
         """Return the live brokers, the cluster ID and the controller that Metadata names."""
@@ -180,7 +179,7 @@ class KafkaClient:
         async def read() -> NamedMetadata:
             return await self._request_metadata(self._any_link(Lane.READ, timeout_s), names)
 
-        if not is_thorough and (len(names) > MAX_TOPICS or not isinstance(pool, BrokerPool)):
+        if not is_thorough and len(names) > MAX_TOPICS:
             return await read_confirmed(pool, names, read, timeout_s=timeout_s)
         confirmation = await MetadataCheck(
             pool, names, timeout_s=timeout_s, is_urgent=self._is_urgent, is_thorough=is_thorough
@@ -193,8 +192,7 @@ class KafkaClient:
 
     def is_stale(self, broker: int) -> bool:
         """Return whether a broker is known to serve stale metadata."""
-        pool = self._pool
-        return isinstance(pool, BrokerPool) and pool.address_of(broker) in pool.choice.stale.addresses
+        return self._pool.address_of(broker) in self._pool.choice.stale.addresses
 
     async def _reject_stale(self, broker: int) -> None:
         """Raise NoResponseError if a broker that is about to get a change is stale, and has not caught up since."""
@@ -217,12 +215,11 @@ class KafkaClient:
         """Return a message if a broker's address leads to another broker. Raises AdapterError without a response."""
         from ktui.adapters.client.wrong_addresses import check_address
 
-        pool = self._pool
-        return await check_address(pool, broker, self._timeout_s) if isinstance(pool, BrokerPool) else None
+        return await check_address(self._pool, broker, self._timeout_s)
 
     async def doubt_about(self, name: str) -> Doubt | None:
         """Return why the brokers do not confirm that a topic is missing, or None if they do or cannot be asked."""
-        if isinstance(self._pool, BrokerPool) and topic_name_error(name) is None:
+        if topic_name_error(name) is None:
             with suppress(AdapterError):
                 return (await MetadataCheck(self._pool, [name], timeout_s=self._timeout_s).run()).doubt(name)
         return None
@@ -465,7 +462,7 @@ class KafkaClient:
     def _may_be_dead(self, error: ConnectError) -> bool:
         """Return whether the broker is the likelier fault, because another one's advertised address works."""
         pool = self._pool
-        if not isinstance(pool, BrokerPool) or not (error.is_refused or error.is_silent):
+        if not (error.is_refused or error.is_silent):
             return False
         others = (address for address in pool.known().values() if str(address) != error.address)
         return any(pool.endpoint(address).was_reached for address in others)

@@ -7,7 +7,7 @@ from typing import Final
 
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.link import Link
-from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.connections.link_pool import LinkPool
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.broker_configs import describe_broker_configs
 from ktui.adapters.common.addresses import Address
@@ -29,7 +29,7 @@ async def leads_to(link: Link, broker: int) -> bool:
 
 
 async def find_reached_broker(
-    pool: BrokerPool, broker: int, address: Address, among: Iterable[int], timeout_s: float = _QUICK_TIMEOUT_S
+    pool: LinkPool, broker: int, address: Address, among: Iterable[int], timeout_s: float = _QUICK_TIMEOUT_S
 ) -> int:
     """Return the broker that this broker's address leads to. Raises AdapterError if the responses do not say."""
     link = pool.link(address, Lane.BULK, timeout_s=timeout_s)
@@ -43,7 +43,7 @@ def describe_wrong_address(broker: int, reached: int) -> str:
     return f"broker {broker}'s address leads to broker {reached}"
 
 
-async def check_address(pool: BrokerPool, broker: int, timeout_s: float = _QUICK_TIMEOUT_S) -> str | None:
+async def check_address(pool: LinkPool, broker: int, timeout_s: float = _QUICK_TIMEOUT_S) -> str | None:
     """Return what is wrong with a broker's address, or None if it is right or the responses do not say.
 
     Raises ConnectError or NoResponseError. A stopped broker is skipped, because its address may have been reused.

@@ -11,7 +11,7 @@ from math import inf
 from typing import Final, TypeVar
 
 from ktui.adapters.client.client import KafkaClient, LinkPool
-from ktui.adapters.client.connections.gate.gate import RequestGate, gate_of
+from ktui.adapters.client.connections.gate.gate import RequestGate
 from ktui.adapters.client.tiering import NOTHING_LOCAL, local_start_offsets
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.cluster.topics import TopicMap
@@ -54,7 +54,7 @@ class AutomaticRecords:
     def __init__(self, pool: LinkPool, *, timeout_s: float) -> None:
         self._client = KafkaClient(pool, timeout_s=timeout_s)
         self._cache = BatchTimesCache()
-        self._gate = gate_of(pool)
+        self._gate = pool.gate
         self._postponed_at = -inf
         self._allowances: dict[int, _LeaderAllowance] = defaultdict(lambda: _LeaderAllowance(self._gate))
 

@@ -14,7 +14,6 @@ from typing import Final
 
 from ktui.adapters.client.client import LinkPool
 from ktui.adapters.client.connections.gate.activity import automatic
-from ktui.adapters.client.connections.gate.gate import gate_of
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.requests.offsets.wire import MAX_PARTITIONS_PER_REQUEST
@@ -312,7 +311,7 @@ class GroupPoller:
             name = self._pattern_queue.next() if self._records.leaves_spare_traffic() else None
             if name is not None:
                 self._jobs.start(_COMMIT_PATTERNS_JOB, self._load_commit_patterns(name, self._read_patterns))
-        if self._read_patterns is not None and gate_of(self._pool).budget is not None:
+        if self._read_patterns is not None and self._pool.gate.budget is not None:
             self._store.set_pending_logs(self._pattern_queue.pending())
 
     async def _load_commit_patterns(self, name: str, read: ReadCommitPatterns) -> None:
@@ -418,7 +417,7 @@ class GroupPoller:
 
     async def _poll_group_list(self, broker: int) -> None:
         """List the broker's groups, store them, and give newly appeared groups polling priority."""
-        await gate_of(self._pool).take_turn()
+        await self._pool.gate.take_turn()
         requested_at = time.monotonic()
         groups = await list_groups(self._link(broker), broker)
         vanished = self._store.vanished(broker, groups)
@@ -473,7 +472,7 @@ class GroupPoller:
         self, broker: int, groups: list[GroupListing], *, with_members: bool
     ) -> Mapping[str, GroupReport]:
         """Fetch the groups' reports from their coordinator, and trigger a new listing if any group has moved."""
-        await gate_of(self._pool).take_turn()
+        await self._pool.gate.take_turn()
         reports = await read_groups(
             self._link(broker), groups, self.snapshot().topics, with_members=with_members
         )
@@ -585,7 +584,7 @@ class GroupPoller:
         indexes = range(0 if known is None else known.partition_count)
         search.begin(broker)
         for batch in batches(self._store.coordinated_by(broker), GROUPS_PER_REQUEST):
-            await gate_of(self._pool).take_turn()
+            await self._pool.gate.take_turn()
             found, reason = await find_topic_consumers(self._link(broker), batch, search.topic, indexes)
             if search is not self._consumer_search:
                 return

@@ -9,7 +9,6 @@ from collections import defaultdict
 from collections.abc import Callable
 from typing import TYPE_CHECKING, Final
 
-from ktui.adapters.client.connections.gate.gate import gate_of
 from ktui.adapters.cluster.model import Broker, BrokerState, ClusterSnapshot
 from ktui.adapters.common.errors import AdapterError, ConnectError, NoResponseError
 from ktui.adapters.latency.activity import ActivityLog
@@ -65,7 +64,7 @@ class LatencyPoller:
             while True:
                 # With a fixed period, the probes could keep missing periodic stalls.
                 await asyncio.sleep(self._period_s() * random.uniform(0.5, 1.5))
-                await gate_of(self._state.pool).take_turn()
+                await self._state.pool.gate.take_turn()
                 if publish is not None:
                     publish(self.assess())
                 for broker in self._snapshot().brokers:

@@ -10,14 +10,13 @@ import time
 from collections.abc import Callable, Mapping
 from typing import Final, NamedTuple
 
-from ktui.adapters.client.connections.gate.gate import gate_of
+from ktui.adapters.client.connections.link_pool import LinkPool
 from ktui.adapters.cluster.partitions import partitions_by_leader
 from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.common.steps import Steps, StepTimer, run_steps
 from ktui.adapters.groups.log_offsets import LeaderRanges, Parts, fetch_ranges
 from ktui.adapters.groups.schedule import next_cycle_at
-from ktui.adapters.rates.sampling.offsets_channel import OffsetsLinks
 
 PERIOD_S: Final = 5.0
 PARTITIONS_PER_S: Final = 5_000
@@ -39,7 +38,7 @@ class OffsetRangePoller:
 
     def __init__(
         self,
-        pool: OffsetsLinks,
+        pool: LinkPool,
         topics: Callable[[], TopicMap],
         interval_s: float = PERIOD_S,
     ) -> None:
@@ -82,7 +81,7 @@ class OffsetRangePoller:
                     if leaders
                     else _CHECK_INTERVAL_S
                 )
-                await gate_of(self._pool).take_turn()
+                await self._pool.gate.take_turn()
 
     async def _poll_leader(self, leader: int, parts: Parts) -> None:
         """Fetch and store the offset ranges from one leader, or mark the leader as unresponsive."""

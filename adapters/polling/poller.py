@@ -15,7 +15,6 @@ from typing import Final
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.connections.gate.activity import Activity, Priority, automatic
 from ktui.adapters.client.connections.gate.budget import TrafficBudget
-from ktui.adapters.client.connections.gate.gate import gate_of
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.lane_connection import LaneTraffic
 from ktui.adapters.client.connections.link import Link
@@ -110,7 +109,7 @@ class PollState:
     """The monotonic times at which each leader first and last denied that it leads, until it stops doing so."""
 
     def __post_init__(self) -> None:
-        gate = gate_of(self.pool)
+        gate = self.pool.gate
         gate.named_controllers = frozenset(self.target.bootstrap_controllers)
         if self.target.traffic_bytes_per_s is not None:
             self.allowance = TrafficLimiter(self.target.traffic_bytes_per_s)
@@ -319,7 +318,7 @@ class Poller(ABC):
             _release(waiting)
             self.first_round.set()
             if not self.is_vital:
-                await gate_of(self.state.pool).take_turn()
+                await self.state.pool.gate.take_turn()
             await self._sleep_unless_hurried(
                 next_poll_time(started, self.period_s() * self.state.pace) - time.monotonic()
             )

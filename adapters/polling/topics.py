@@ -336,8 +336,9 @@ class VisibleTopicsPoller(Poller):
         if not names or not self._all_topics.first_round.is_set():
             self._last_poll = None
             return
-        denials = Denials(self.state.pool, ApiKey.METADATA, "topic", names)
-        raw = await fetch_metadata(self.state.any_broker(Lane.READ), denials.to_request)
+        link = self.state.any_broker(Lane.READ)
+        denials = Denials(link, ApiKey.METADATA, "topic", names)
+        raw = await fetch_metadata(link, denials.to_request)
         current = (names, strip_metadata_header(raw), self._all_topics.news)
         if current == self._last_poll:
             self.state.emit()

@@ -15,7 +15,6 @@ from math import inf
 from typing import Final, NamedTuple
 
 from ktui.adapters.client.client import KafkaClient, LinkPool
-from ktui.adapters.client.connections.gate.gate import gate_of
 from ktui.adapters.client.leaders import LeaderMap
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, ReadFailure
@@ -97,7 +96,7 @@ class TransactionPoller:
             snapshot = self._snapshot()
             is_readable = snapshot.is_loaded and snapshot.brokers_loaded and not snapshot.is_unanswered
             if is_readable and self._due_in_s() <= 0 and not self._lock.locked():
-                await gate_of(self._pool).take_turn()
+                await self._pool.gate.take_turn()
                 await self.scan(only_suspects=True)
 
     def _due_in_s(self) -> float:

@@ -14,9 +14,6 @@ from ktui.adapters.client.confirmation.witnesses import WitnessRound
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.connections.link_pool import LinkPool
-from ktui.adapters.client.connections.network_meter import NetworkMeter
-from ktui.adapters.client.connections.pool import BrokerPool
-from ktui.adapters.client.connections.stale_brokers import StaleBrokers
 from ktui.adapters.client.requests.cluster_id import brokers_named_at_verification
 from ktui.adapters.client.requests.metadata.decoder import NamedMetadata
 from ktui.adapters.client.requests.metadata.named import read_named_metadata
@@ -54,10 +51,8 @@ class MetadataCheck:
         is_thorough: bool = False,
         turn: int | None = None,
     ) -> None:
-        self._links = pool
-        self._pool = pool if isinstance(pool, BrokerPool) else None
-        self._stale = self._pool.choice.stale if self._pool else StaleBrokers()
-        self._network = self._pool.network if self._pool else NetworkMeter()
+        self._pool = pool
+        self._stale = pool.choice.stale
         # A stale broker is cleared only once it agrees on the topic that exposed it.
         evidence = (entry.topic for entry in self._stale.behind.values() if entry.topic)
         self._requested = list(names)
@@ -95,15 +90,15 @@ class MetadataCheck:
         return confirmation
 
     async def _first_round(self, on_first: Callable[[BrokerView], None]) -> Comparison:
-        link = self._links.bootstrap_link(Lane.READ, timeout_s=self._timeout_s, is_urgent=self._is_urgent)
+        link = self._pool.bootstrap_link(Lane.READ, timeout_s=self._timeout_s, is_urgent=self._is_urgent)
         await link.versions()
-        address = _address_of(link)
-        with WitnessRound(self._read_witness, self._network) as witnesses:
+        address = link.address
+        with WitnessRound(self._read_witness, self._pool.network) as witnesses:
             witnesses.request_from(self._choose(self._known_brokers(), {address}))
             metadata = await self._read(link)
             # If the link has changed brokers, it is unknown which one sent the response.
-            first = self._view(metadata, address if _address_of(link) == address else None)
-            self._links.learn(first.brokers)
+            first = self._view(metadata, address if link.address == address else None)
+            self._pool.learn(first.brokers)
             on_first(first)
             witnesses.request_from(self._unlisted_addresses(first))
             needed = 2 if first.broker is None else 1
@@ -119,7 +114,7 @@ class MetadataCheck:
     async def _next_round(self, previous: Comparison) -> Comparison:
         """Ask the same brokers again, and replace the stale ones with others that the best view lists."""
         senders = [view.address for view in previous.views if view.address]
-        with WitnessRound(self._read_witness, self._network) as witnesses:
+        with WitnessRound(self._read_witness, self._pool.network) as witnesses:
             witnesses.request_from(address for address in senders if address not in self._silent)
             witnesses.request_from(
                 self._choose(previous.best.brokers, {view.address for view in previous.current})
@@ -147,8 +142,6 @@ class MetadataCheck:
 
     def _known_brokers(self) -> Mapping[int, Address]:
         """Return the brokers that can be asked a round trip before the first response lists them."""
-        if self._pool is None:
-            return {}
         if not self._pool.known():
             self._pool.learn(brokers_named_at_verification(self._pool))
         self._ids |= {address: broker for broker, address in self._pool.known().items()}
@@ -173,7 +166,7 @@ class MetadataCheck:
 
     def _unlisted_addresses(self, view: BrokerView) -> list[Address]:
         """Return other addresses to try if a broker lists only itself, although the topics have more replicas."""
-        if self._pool is None or len(view.brokers) != 1 or not self._has_witnesses:
+        if len(view.brokers) != 1 or not self._has_witnesses:
             return []
         absent = view.replicas(self._requested).difference(view.brokers)
         addresses = [*map(self._pool.address_of, absent), *self._pool.bootstrap] if absent else []
@@ -189,7 +182,7 @@ class MetadataCheck:
         return {view.brokers[broker] for broker in replicas if broker in view.brokers}
 
     async def _read_witness(self, address: Address) -> BrokerView:
-        link = self._links.link(address, Lane.READ, timeout_s=self._timeout_s, is_urgent=self._is_thorough)
+        link = self._pool.link(address, Lane.READ, timeout_s=self._timeout_s, is_urgent=self._is_thorough)
         return self._view(await self._read(link), address)
 
     async def _read(self, link: Link) -> NamedMetadata:
@@ -208,13 +201,8 @@ class MetadataCheck:
         if confirmation.doubt() is None:
             self._stale.clear({view.address for view in comparison.agreeing})
         self._stale.dissenting.add(view.address for view in comparison.dissenting if view.address)
-        self._links.learn(best.brokers)
-        if (
-            self._pool
-            and best.address
-            and comparison.is_decisive
-            and (confirmation.stale or comparison.dissenting)
-        ):
+        self._pool.learn(best.brokers)
+        if best.address and comparison.is_decisive and (confirmation.stale or comparison.dissenting):
             self._pool.choice.prefer(self._pool.endpoint(best.address))
 
 
@@ -230,8 +218,6 @@ async def read_confirmed(
 
     This is for responses that are too large to compare. The confirmation is None if the check itself failed.
     """
-    if not isinstance(pool, BrokerPool):  # Any other pool would send the read to the same broker again.
-        return await read(), None
     # Old brokers create an internal topic when a request names it.
     sample = [name for name in names if topic_name_error(name) is None and not name.startswith("__")]
     confirmation = None
@@ -242,11 +228,6 @@ async def read_confirmed(
     if confirmation is not None and (confirmation.is_corrected or confirmation.stale):
         result = await (reread or read)()
     return result, confirmation
-
-
-def _address_of(link: Link) -> Address | None:
-    """Return the address that serves a link. Only the links of a `BrokerPool` must have one."""
-    return getattr(link, "address", None)
 
 
 def _has_moved(view: BrokerView, earlier: Sequence[BrokerView]) -> bool:

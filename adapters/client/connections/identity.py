@@ -12,6 +12,7 @@ from weakref import WeakKeyDictionary
 
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.connection import Connection
+from ktui.adapters.client.connections.gate.gate import RequestGate
 from ktui.adapters.client.connections.link import Link, VersionRange
 from ktui.adapters.client.connections.reasons import first_request_error
 from ktui.adapters.client.connections.request_frames import RawRequest
@@ -119,9 +120,13 @@ class ClusterIdentity:
 class _DirectLink:
     """A `Link` over a connection that belongs to no lane yet."""
 
+    controller_address = None
+
     def __init__(self, connection: Connection) -> None:
         self._connection = connection
         self.address = connection.address
+        self.gate = RequestGate()
+        """A gate of its own, because the node may belong to another cluster."""
         self.response: tuple[int, bytes] | None = None
         """The version and body of the last response."""
 

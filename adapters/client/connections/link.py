@@ -3,7 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from typing import NamedTuple, Protocol
+from typing import TYPE_CHECKING, NamedTuple, Protocol
+
+if TYPE_CHECKING:
+    from ktui.adapters.client.connections.gate.gate import RequestGate
+    from ktui.adapters.common.addresses import Address
 
 
 class VersionRange(NamedTuple):
@@ -21,6 +25,18 @@ class Link(Protocol):
     node does not support the request in any version) and `ProtocolError` (malformed bytes). `request` also
     raises `RequestWithheldError` (nothing was sent, to protect a broker while ZooKeeper is down).
     """
+
+    @property
+    def gate(self) -> RequestGate:
+        """The cluster's traffic limit and remembered refusals."""
+
+    @property
+    def address(self) -> Address | None:
+        """The address that serves the link, or None if it is unknown."""
+
+    @property
+    def controller_address(self) -> Address | None:
+        """The node's address, or None if it is a broker."""
 
     async def versions(self) -> Mapping[int, VersionRange]:
         """Return the supported versions by API key, from this connection's ApiVersions response."""

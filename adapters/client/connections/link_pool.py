@@ -3,16 +3,39 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from typing import Protocol
+from typing import TYPE_CHECKING, Protocol
 
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.common.addresses import Address
 from ktui.frozen import frozen
 
+if TYPE_CHECKING:
+    from ktui.adapters.client.connections.any_broker import PreferredEndpoints
+    from ktui.adapters.client.connections.endpoint import Endpoint
+    from ktui.adapters.client.connections.gate.gate import RequestGate
+    from ktui.adapters.client.connections.identity import ClusterIdentity
+    from ktui.adapters.client.connections.network_meter import NetworkMeter
+
 
 class LinkPool(Protocol):
     """The part of `BrokerPool` that the client uses."""
+
+    gate: RequestGate
+    choice: PreferredEndpoints
+    network: NetworkMeter
+    identity: ClusterIdentity | None
+    bootstrap: tuple[Address, ...]
+
+    @property
+    def pipelines_reads(self) -> bool:
+        """Whether the reads of all lanes share round trips."""
+
+    def known(self) -> Mapping[int, Address]:
+        """Return the addresses of the cluster's current brokers."""
+
+    def endpoint(self, address: Address) -> Endpoint:
+        """Return the connections to an address."""
 
     def link(self, node: int | Address, lane: Lane, *, timeout_s: float, is_urgent: bool = False) -> Link:
         """Return a link to one node, given its broker ID or address."""

@@ -568,6 +568,8 @@ class NodeLink:
 class AnyLink:
     """A `Link` to whichever broker responds. It stays with that broker until a request fails."""
 
+    controller_address = None
+
     def __init__(self, pool: BrokerPool, lane: Lane, *, timeout_s: float, is_urgent: bool) -> None:
         self.pool = pool
         self.gate = pool.gate

@@ -6,6 +6,7 @@ from ktui.adapters.client.connections.codec import ApiKey, supports
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.connections.identity import ClusterIdentity
 from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.connections.link_pool import LinkPool
 from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.connections.request_frames import RawRequest
 from ktui.adapters.client.protocol.primitive_types import WireReader, decoding
@@ -36,7 +37,7 @@ async def read_cluster_id(link: Link) -> str | None:
     return _decode_header(raw.version, raw.data).cluster_id or None
 
 
-def brokers_named_at_verification(pool: BrokerPool) -> dict[int, Address]:
+def brokers_named_at_verification(pool: LinkPool) -> dict[int, Address]:
     """Return the live brokers in the response that last verified a connection, without sending a request."""
     response = None if pool.identity is None else pool.identity.last_metadata
     brokers = () if response is None else _decode_header(*response).brokers

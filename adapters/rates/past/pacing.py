@@ -9,7 +9,6 @@ from collections.abc import Callable, Sequence
 from math import inf
 from typing import Final
 
-from ktui.adapters.client.connections.gate.gate import gate_of
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.requests.offsets.search import search_offsets
@@ -79,7 +78,7 @@ class PacedBroker:
 
     async def search(self, partitions: Sequence[TopicPartition], at: Timestamps) -> OffsetSearch:
         """Look up a timestamp or an `OffsetSpec`, after any pause. Raises AdapterError."""
-        await gate_of(self._pool).take_turn()
+        await self._pool.gate.take_turn()
         # The broker keeps working on a request whose caller was cancelled.
         if self._request is not None and not self._request.done():
             await shielded(self._request)

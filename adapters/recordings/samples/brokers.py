@@ -39,12 +39,14 @@ class SampleBrokers:
     """A `TailedCluster` with the replay's topics and leaders. It is also the `Link` to each of its brokers."""
 
     address = _ADDRESS
+    controller_address = None
 
     def __init__(
         self, snapshot: Callable[[], ClusterSnapshot], playback: Callable[[], PlaybackStatus]
     ) -> None:
         self.target = ConnectionConfig((_ADDRESS,))
         self.pool: BrokerPool = _SamplePool(self)
+        self.gate = self.pool.gate
         self._snapshot, self._playback = snapshot, playback
         self._partition_counts: dict[str, int] = {}
         """The topics described so far. A tail may still read one after a seek to before its creation."""

@@ -27,6 +27,7 @@ from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import AdapterError, ConnectError, ConnectStep, FailureKind, RequestError
 from ktui.adapters.records.writing.new_records import NewRecord, ProduceResult
 from tests.adapters.changes.responding_link import RespondingLink
+from tests.support.clusters.stubs import StubPool
 
 T = TypeVar("T")
 FIRST_ID = bytes(range(16))
@@ -224,7 +225,7 @@ class FakeAdmin:
 
 
 @dataclass
-class _FakePool:
+class _FakePool(StubPool):
     """Returns the `FakeAdmin`'s only link for every broker."""
 
     admin: FakeAdmin
@@ -264,6 +265,12 @@ class _FakeClient(KafkaClient):
 
     async def describe_on_all_brokers(self, name: str) -> TopicDescription | RequestError:
         return (await self.describe_topics([name]))[name]
+
+    async def doubt_about(self, name: str) -> None:
+        return None
+
+    async def avoiding_stale_brokers(self, read: Callable[[], Awaitable[T]]) -> T:
+        return await read()
 
     async def topic_names(self, *, only_degraded: bool = False) -> list[str]:
         return list(self._admin.topics)

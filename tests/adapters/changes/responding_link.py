@@ -10,6 +10,7 @@ from ktui.adapters.client.connections.codec import ApiKey, _known_versions
 from ktui.adapters.client.connections.link import VersionRange
 from ktui.adapters.common.errors import ConnectionLostError
 from tests.adapters.client.connections.scripted_link import Sent, response
+from tests.support.clusters.stubs import StubLink
 
 READ_APIS = frozenset({
     ApiKey.DESCRIBE_CONFIGS, ApiKey.LIST_OFFSETS, ApiKey.LIST_PARTITION_REASSIGNMENTS, ApiKey.DESCRIBE_CLUSTER,
@@ -25,7 +26,7 @@ NO_SUCH_PRODUCER = 2**63 - 1
 Responder = Callable[[Any], Mapping[str, Any]]
 
 
-class RespondingLink:
+class RespondingLink(StubLink):
     """Supports the requests that it has a handler for, and records them as kio decodes them."""
 
     def __init__(self, handlers: Mapping[ApiKey, Responder] | None = None) -> None:

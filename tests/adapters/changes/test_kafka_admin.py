@@ -41,12 +41,13 @@ from ktui.adapters.common.errors import (
     RequestError,
 )
 from ktui.adapters.groups.model import GroupListing, GroupType
+from tests.support.clusters.stubs import StubPool
 
 Where = tuple[int | str, Lane]
 
 
 @dataclass
-class FakePool:
+class FakePool(StubPool):
     """A pool whose links are only labels, because the request functions are patched."""
 
     learned: dict[int, Address] = field(default_factory=dict)
@@ -233,6 +234,7 @@ async def test_group_permissions_are_read_from_the_coordinator(
     monkeypatch.setattr(groups, "list_groups", groups_of)
     monkeypatch.setattr(kafka_admin, "group_operations", operations)
     monkeypatch.setattr(KafkaClient, "describe_topic", no_topic)
+    monkeypatch.setattr(KafkaClient, "avoiding_stale_brokers", lambda _, read: read())
     admin = BrokerAdmin(context.pool)
     actual = await admin.authorized_operations(SubjectKind.GROUP, "billing")
     assert actual == (None if kind is None else {AclOperation.READ})

@@ -15,12 +15,13 @@ from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import AdapterError, ConnectionLostError, NoResponseError
 from tests.adapters.client.connections.scripted_link import Sent, response
+from tests.support.clusters.stubs import StubLink, StubPool
 
 Handler = Callable[[int, Any], Mapping[str, Any]]
 """Makes the fields of a response from the broker's ID and the request."""
 
 
-class KnownBrokers:
+class KnownBrokers(StubPool):
     """A base for fake pools: every broker's address is known, and no broker serves requests for any broker."""
 
     def bootstrap_link(self, lane: Lane, *, timeout_s: float, is_urgent: bool = False) -> Any:
@@ -34,7 +35,7 @@ class KnownBrokers:
 
 
 @dataclass
-class FakeCluster:
+class FakeCluster(StubPool):
     """Serves Metadata, ListOffsets and FindCoordinator. Partition n holds the offsets from n up to 100 + n."""
 
     leaders: dict[str, list[int]] = field(default_factory=lambda: {"orders": [1, 2, 3]})
@@ -70,8 +71,8 @@ class FakeCluster:
         return [broker for sent, broker, _ in self.requests if sent is api]
 
     def link(self, node: int | Address, lane: Lane, *, timeout_s: float, is_urgent: bool = False) -> _Link:
-        assert isinstance(node, int)
-        return _Link(self, node, lane, timeout_s)
+        broker = node if isinstance(node, int) else int(node.host.removeprefix("host"))
+        return _Link(self, broker, lane, timeout_s)
 
     def bootstrap_link(self, lane: Lane, *, timeout_s: float, is_urgent: bool = False) -> _Link:
         return _Link(self, self.any_broker, lane, timeout_s)
@@ -143,11 +144,15 @@ class FakeCluster:
 
 
 @dataclass
-class _Link:
+class _Link(StubLink):
     cluster: FakeCluster
     broker: int
     lane: Lane
     timeout_s: float
+
+    @property
+    def address(self) -> Address:
+        return Address(f"host{self.broker}", 9092)
 
     async def versions(self) -> Mapping[int, VersionRange]:
         known = {api: _known_versions(api) for api in self.cluster.handlers}

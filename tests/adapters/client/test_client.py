@@ -95,7 +95,7 @@ async def test_client_sends_one_request_to_each_partition_leader(
     found = await client.list_offsets([*ORDERS, ("users", 0)], OffsetSpec.LATEST)
     assert list(found.items()) == [*ENDS.items(), (("users", 0), 100)]
     assert cluster.receivers(ApiKey.LIST_OFFSETS) == [1, 2]
-    assert len(cluster.receivers(ApiKey.METADATA)) == 1
+    assert sorted(cluster.receivers(ApiKey.METADATA)) == [1, 2, 3]  # One read, and two witnesses.
 
 
 async def test_client_follows_and_remembers_a_moved_partition_leader(

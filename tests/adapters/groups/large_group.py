@@ -21,6 +21,7 @@ from tests.adapters.client.connections.scripted_link import response
 from tests.adapters.client.fake_cluster import KnownBrokers
 from tests.adapters.groups.coordinators import TOPIC
 from tests.adapters.records.reading.batch_builders import SampleRecord, batch
+from tests.support.clusters.stubs import StubLink
 from tests.support.clusters.tables import build_table
 
 VERSIONS: Final = {
@@ -114,7 +115,7 @@ def _kind_of(api: int, request: Any) -> object:
     return None
 
 
-class _Link:
+class _Link(StubLink):
     def __init__(self, cluster: LargeGroup, node: object) -> None:
         self._cluster = cluster
         self._node = node

@@ -9,7 +9,6 @@ import time
 import pytest
 
 from ktui.adapters.client.connections.codec import ApiKey
-from ktui.adapters.client.connections.gate.gate import gate_of
 from ktui.adapters.client.connections.link import VersionRange
 from ktui.adapters.cluster.topics import TopicMap, TopicSettings
 from ktui.adapters.groups import automatic_records, batch_times
@@ -129,7 +128,7 @@ async def test_search_through_aborted_records_ends_even_with_one_fetch_per_round
 
 async def test_only_cached_batches_are_used_without_spare_traffic(monkeypatch: pytest.MonkeyPatch) -> None:
     polled, spare = PolledLog(2), 500
-    monkeypatch.setattr(gate_of(polled.cluster.pool), "spare_bytes", lambda: spare)
+    monkeypatch.setattr(polled.cluster.pool.gate, "spare_bytes", lambda: spare)
     await polled.poll(0)
     assert polled.records.leaves_spare_traffic()
     spare = 0

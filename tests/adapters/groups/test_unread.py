@@ -17,6 +17,7 @@ from ktui.adapters.groups.model import PartitionOffset
 from ktui.adapters.groups.unread import read_first_records
 from tests.adapters.client.connections.scripted_link import Sent, response
 from tests.adapters.records.reading.batch_builders import SampleRecord, batch, legacy
+from tests.support.clusters.stubs import StubLink
 from tests.support.clusters.tables import build_table
 
 TRANSACTIONAL = 0x10
@@ -24,7 +25,7 @@ CONTROL = 0x30
 VERSION = 12
 
 
-class Leader:
+class Leader(StubLink):
     """A leader that, like Kafka, exceeds the size limit only for the first partition."""
 
     def __init__(self, logs: dict[int, list[bytes]], errors: dict[int, ErrorCode] | None = None) -> None:

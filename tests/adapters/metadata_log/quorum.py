@@ -12,13 +12,14 @@ from ktui.adapters.client.connections.link import Link, VersionRange
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import ConnectError, ConnectStep, FailureKind
 from tests.adapters.client.connections.scripted_link import Sent, response
+from tests.support.clusters.stubs import StubLink, StubPool
 
 FETCH, FETCH_SNAPSHOT = 1, 59
 LEADER_EPOCH_OLD, NOT_LEADER, OTHER_CLUSTER, INVALID_REQUEST = 74, 6, 104, 42
 
 
 @dataclass
-class Quorum:
+class Quorum(StubPool):
     """Three controllers with the IDs 101 to 103 on ports 1 to 3. Tests change its attributes."""
 
     leader: int | None = 101
@@ -94,7 +95,7 @@ class Quorum:
         return {"error_code": 0, "topics": [{"name": "__cluster_metadata", "partitions": [partition]}]}
 
 
-class _Link:
+class _Link(StubLink):
     def __init__(self, quorum: Quorum, node: int) -> None:
         self._quorum = quorum
         self._node = node

@@ -15,6 +15,7 @@ from ktui.adapters.groups.model import GroupDetail
 from ktui.adapters.live.state_publisher import ClusterState
 from ktui.adapters.metrics.exporter import MetricsExporter
 from ktui.adapters.metrics.text import response_pieces
+from tests.support.clusters.stubs import StubPool
 from tests.support.virtual_time import run_virtual
 
 
@@ -30,7 +31,7 @@ def test_metrics_page_is_rendered_again_only_after_a_change_or_when_it_expires(
     state = with_broker(ClusterState(), BrokerState.UP)
     publisher = SimpleNamespace(picture=state, snapshot=ClusterSnapshot)
     cluster: Any = SimpleNamespace(
-        pool=None,
+        pool=StubPool(),
         pictures=publisher,
         groups=SimpleNamespace(view=state.groups, set_interest=lambda _: None, is_mid_cycle=False),
     )

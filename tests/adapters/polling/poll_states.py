@@ -19,10 +19,11 @@ from ktui.adapters.live.problem_detector import ProblemDetector
 from ktui.adapters.live.snapshot_reducer import SnapshotReducer
 from ktui.adapters.polling.poller import PollState
 from ktui.adapters.problems.model import Problem
+from tests.support.clusters.stubs import StubLink, StubPool
 
 
 @dataclass(frozen=True)
-class UnconnectedLink:
+class UnconnectedLink(StubLink):
     """A link that names a node, or None for any node, and never sends anything."""
 
     node: int | Address | None
@@ -36,7 +37,7 @@ class UnconnectedLink:
         raise NotImplementedError
 
 
-class NowherePool:
+class NowherePool(StubPool):
     def __init__(self) -> None:
         self.learned: Mapping[int, Address] = {}
         self.network = NetworkMeter()

@@ -11,11 +11,12 @@ from ktui.adapters.polling.scope import Scope
 from tests.adapters.client.connections.scripted_link import Sent
 from tests.adapters.client.requests.metadata.responses import metadata_response, topic
 from tests.adapters.polling.poll_states import state
+from tests.support.clusters.stubs import StubLink
 
 OFFSETS = "__consumer_offsets"
 
 
-class Broker:
+class Broker(StubLink):
     """A link to a broker with three topics, which records the names in each Metadata request."""
 
     def __init__(self, version: int) -> None:

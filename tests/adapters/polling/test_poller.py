@@ -3,7 +3,6 @@ from __future__ import annotations
 import asyncio
 
 from ktui.adapters.client.connections.config import ConnectionConfig
-from ktui.adapters.client.connections.gate.gate import gate_of
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.common.errors import ConnectError, ConnectStep, FailureKind, NoResponseError
@@ -104,7 +103,7 @@ class HeavyPoller(Poller):
 
     async def poll(self) -> None:
         self.rounds += 1
-        await gate_of(self.state.pool).send(Lane.WHOLE, 0, lambda: asyncio.sleep(0, bytes(1_000_000)))
+        await self.state.pool.gate.send(Lane.WHOLE, 0, lambda: asyncio.sleep(0, bytes(1_000_000)))
         if self.rounds > 1:
             self.polled_again.set()
             await asyncio.Event().wait()
@@ -119,7 +118,7 @@ async def test_only_essential_polls_continue_while_the_traffic_limit_is_exceeded
         await patient.first_round.wait()
         await vital.polled_again.wait()
     assert patient.rounds == 1
-    assert gate_of(shared.pool).wait_s() > 100
+    assert shared.pool.gate.wait_s() > 100
     for task in tasks:
         task.cancel()
 

@@ -20,6 +20,7 @@ from ktui.adapters.polling.transaction_markers import has_recent_markers
 from ktui.adapters.transactions.verdict import TransactionStatus
 from tests.adapters.client.connections.scripted_link import ScriptedLink, response
 from tests.adapters.client.fake_cluster import KnownBrokers
+from tests.support.clusters.stubs import StubLink
 from tests.support.clusters.tables import build_table
 
 DESCRIBE_PRODUCERS, DESCRIBE_TRANSACTIONS, LIST_TRANSACTIONS = 61, 65, 66
@@ -58,7 +59,7 @@ class Pool(KnownBrokers):
         return self._links[node]
 
 
-class Silent:
+class Silent(StubLink):
     async def versions(self) -> Mapping[int, VersionRange]:
         raise NoResponseError("did not answer in 5 s")
 

@@ -15,6 +15,7 @@ from ktui.adapters.common.errors import AdapterError, NoResponseError
 from tests.adapters.client.connections.scripted_link import response
 from tests.adapters.client.fake_cluster import KnownBrokers
 from tests.adapters.client.requests.metadata.responses import T, metadata_response
+from tests.support.clusters.stubs import StubLink
 
 _RANGES = {ApiKey.METADATA: 12, ApiKey.DESCRIBE_LOG_DIRS: 4, ApiKey.DESCRIBE_QUORUM: 1}
 
@@ -92,7 +93,7 @@ class FakeBrokers(KnownBrokers):
 
 
 @dataclass
-class _Link:
+class _Link(StubLink):
     brokers: FakeBrokers
     node: int | None
 

@@ -30,13 +30,14 @@ from ktui.adapters.safe_to_stop.model import StopVerdict
 from ktui.adapters.safe_to_stop.stop_check import StopCheck
 from tests.adapters.safe_to_stop.fake_brokers import FakeBrokers
 from tests.adapters.safe_to_stop.stop_check_helpers import HEALTHY_TOPICS, check, snapshot
+from tests.support.clusters.stubs import StubLink
 from tests.tui.builders import zookeeper
 
 DENIED = AuthorizationError(29, "TOPIC_AUTHORIZATION_FAILED", "needs DescribeConfigs on topic orders")
 
 
 @dataclass
-class Configs:
+class Configs(StubLink):
     """How the brokers respond to DescribeConfigs and ApiVersions."""
 
     error: AdapterError | None = None

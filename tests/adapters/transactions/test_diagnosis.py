@@ -17,6 +17,7 @@ from ktui.adapters.common.errors import NoResponseError
 from ktui.adapters.transactions.diagnosis import PartitionProducer, diagnose
 from ktui.adapters.transactions.verdict import TransactionStatus, TransactionVerdict
 from tests.adapters.client.connections.scripted_link import Sent, response
+from tests.support.clusters.stubs import StubLink
 
 METADATA = 3
 EPOCH = datetime.fromtimestamp(0, UTC)
@@ -30,7 +31,7 @@ TRANSACTIONAL_ID, PREFIXED = 5, 4
 
 
 @dataclass(eq=False)
-class Broker:
+class Broker(StubLink):
     """By default it has no authorizer and knows no transactional ID; producer 7 is open on orders-0."""
 
     coordinators: list[Sequence[int]] = field(default_factory=lambda: [(1, 2)])

@@ -6,13 +6,14 @@ import tracemalloc
 from ktui.adapters.transactions.stable_offsets import HeldRange, scan_offsets
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.in_memory_transactions import END, InMemoryTransactions
+from tests.support.clusters.stubs import StubLink, StubPool
 from tests.tui.builders import topic
 
 BROKERS = tuple(range(1, 21))
 TOPICS = [topic(f"topic-{number:04}", 30, brokers=BROKERS) for number in range(200)]
 
 
-class CachingBrokers:
+class CachingBrokers(StubPool, StubLink):
     """A pool and its link. Responses are built once, so that a second scan allocates only the bytes it receives."""
 
     def __init__(self, link):

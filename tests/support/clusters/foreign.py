@@ -19,6 +19,7 @@ from kio.serial import entity_reader, entity_writer
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.common.addresses import Address
 from tests.adapters.client.connections.scripted_link import build_entity
+from tests.support.clusters.stubs import StubLink
 from tests.support.network.non_kafka_servers import LocalServer
 
 MISSING: Final = None
@@ -57,7 +58,7 @@ _ID: Final = uuid.UUID(int=7)
 
 
 @dataclass
-class Foreign:
+class Foreign(StubLink):
     """A context manager that serves each connection in a separate thread.
 
     `refusals` maps optional requests to an error code or `MISSING`. Other optional requests get an empty response.

@@ -26,6 +26,7 @@ from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import ConnectionLostError
 from tests.adapters.client.connections.scripted_link import Sent, response
 from tests.adapters.records.reading.batch_builders import SampleRecord, batch, with_checksum
+from tests.support.clusters.stubs import StubLink
 from tests.support.clusters.tables import build_table
 
 NOW_MS: Final = 1_798_000_000_000
@@ -342,7 +343,7 @@ def _address(broker: int) -> Address:
     return Address("127.0.0.1", broker)
 
 
-class _FakeLink:
+class _FakeLink(StubLink):
     def __init__(self, cluster: LogCluster, broker: int, timeout_s: float) -> None:
         self.address = _address(broker)
         self._cluster, self._broker, self._timeout_s = cluster, broker, timeout_s

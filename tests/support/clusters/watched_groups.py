@@ -18,6 +18,7 @@ from ktui.adapters.common.addresses import Address
 from tests.adapters.client.connections.scripted_link import response
 from tests.adapters.client.fake_cluster import KnownBrokers
 from tests.support.clusters.rates_cluster import cluster
+from tests.support.clusters.stubs import StubLink
 
 VERSIONS: Final = {ApiKey.LIST_GROUPS: 5, ApiKey.OFFSET_FETCH: 9, ApiKey.LIST_OFFSETS: 11}
 PER_S: Final = 40
@@ -86,7 +87,7 @@ class FakeGroupCluster(KnownBrokers):
         return {"name": asked.name, "partitions": rows}
 
 
-class FakeGroupBroker:
+class FakeGroupBroker(StubLink):
     def __init__(self, cluster: FakeGroupCluster, broker: int) -> None:
         self._cluster = cluster
         self._broker = broker

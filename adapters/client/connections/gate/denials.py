@@ -6,7 +6,6 @@ from collections.abc import Awaitable, Callable, Collection, Iterator, Mapping, 
 from contextlib import contextmanager
 from typing import Literal, TypeVar
 
-from ktui.adapters.client.connections.gate.gate import gate_of
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.common.errors import AuthorizationError, RequestError
 
@@ -17,11 +16,10 @@ ResourceType = Literal["cluster", "topic", "group", "transactional ID"]
 class Denials:
     """The resources of one request, split into the `remembered` denials and the names `to_request`."""
 
-    def __init__(self, link: object, api: int, kind: ResourceType, names: Collection[str]) -> None:
-        """Look up the resources for a link, or for all brokers of a pool."""
-        self._memory = gate_of(link).denials
+    def __init__(self, link: Link, api: int, kind: ResourceType, names: Collection[str]) -> None:
+        self._memory = link.gate.denials
         # All brokers share their ACLs, but a controller's listener may see another principal.
-        self._request = getattr(link, "controller_address", None), api, kind
+        self._request = link.controller_address, api, kind
         recalled = ((name, self._memory.recall((self._request, name))) for name in names)
         self.remembered = {name: error for name, error in recalled if error} if self._memory else {}
         self.to_request = [name for name in names if name not in self.remembered]
@@ -55,7 +53,7 @@ def unless_denied(link: Link, api: int, kind: ResourceType = "cluster", name: st
 
 
 async def skipping_denied(
-    link: object,
+    link: Link,
     api: int,
     kind: ResourceType,
     names: Collection[str],

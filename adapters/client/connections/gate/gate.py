@@ -93,9 +93,3 @@ class RequestGate:
                 while loop.time() < self._next_fetch_at or not budget.spare_bytes():  # noqa: ASYNC110
                     await asyncio.sleep(max(_RECHECK_S, budget.debt_s()))
                 self._next_fetch_at = loop.time() + _FETCH_ALONE_S
-
-
-def gate_of(owner: object) -> RequestGate:
-    """Return the gate of a pool or link. Other implementations of their protocols get one without a limit."""
-    gate = getattr(owner, "gate", None)
-    return gate if isinstance(gate, RequestGate) else RequestGate()

@@ -13,6 +13,7 @@ from kio.schema.errors import ErrorCode
 from kio.serial import entity_reader, entity_writer
 
 from ktui.adapters.client.connections.link import VersionRange
+from tests.support.clusters.stubs import StubLink
 from tests.support.kio_schemas import load_request_schema, load_response_schema
 
 
@@ -31,7 +32,7 @@ class Sent(NamedTuple):
         return entity
 
 
-class ScriptedLink:
+class ScriptedLink(StubLink):
     """A stand-in for a connection."""
 
     def __init__(self, ranges: Mapping[int, VersionRange], responses: Sequence[bytes]) -> None:

@@ -21,11 +21,12 @@ from ktui.adapters.groups.causes.unread_records import NextRecordResult
 from ktui.adapters.transactions.verdict import TransactionStatus, TransactionVerdict
 from tests.adapters.groups.coordinators import TOPIC, snapshot_of
 from tests.support.clusters.log_cluster import LogCluster
+from tests.support.clusters.stubs import StubPool
 
 PART = PartitionFacts(TOPIC, 0, committed=10, start=0, end=100, stable=100)
 
 
-class Pool:
+class Pool(StubPool):
     def link(self, *_: object, **__: object) -> None: ...
 
 

@@ -13,6 +13,7 @@ from uuid import UUID
 import pytest
 
 from ktui.adapters.client.client import KafkaClient
+from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.requests.offsets.wire import MAX_TIMESTAMP
 from ktui.adapters.rates.past.history import Report, TrafficHistory, TrafficQuery
 from ktui.adapters.rates.past.model import Doubt, PastTraffic, TrafficSeries, step_boundaries
@@ -173,7 +174,7 @@ def test_traffic_history_queries_a_hung_broker_once_and_still_reads_the_others(r
     cluster.silent.add(2)
     series = run(cluster.read())
     assert (counts(series), series.doubts, len(series.errors)) == ([4] * 8, Doubt.UNREAD, 1)
-    assert [broker for _, broker, _ in cluster.requests].count(2) == 1
+    assert [broker for api, broker, _ in cluster.requests if api is not ApiKey.METADATA].count(2) == 1
 
 
 def test_traffic_history_is_complete_even_if_the_leader_changes_during_the_query(run: Run) -> None:

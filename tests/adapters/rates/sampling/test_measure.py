@@ -22,6 +22,7 @@ from ktui.adapters.rates.sampling.measure import ThroughputMeasurement, measure_
 from tests.adapters.client.connections.stub import Stub
 from tests.adapters.client.requests.offsets.responses import Row, offsets_response
 from tests.adapters.rates.sampling.leaders import VERSION, Leaders, topic, watched
+from tests.support.clusters.stubs import StubLink, StubPool
 
 SECONDS = 0.3
 
@@ -109,7 +110,7 @@ async def test_measured_rates_are_unknown_if_the_end_offset_decreases(
     assert found.topics["a"] == MeasuredRate(None, None, None)
 
 
-class LateProgram:
+class LateProgram(StubPool, StubLink):
     """A broker at 1,000 records per second whose responses are processed late, on a fake clock."""
 
     def __init__(self, monkeypatch: pytest.MonkeyPatch, *late_s: float) -> None:

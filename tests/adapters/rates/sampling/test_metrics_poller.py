@@ -11,13 +11,14 @@ from ktui.adapters.cluster.model import Broker, BrokerState, ClusterSnapshot, Qu
 from ktui.adapters.polling.poller import PollState
 from ktui.adapters.rates.exact import BrokerCounters, ExactRates
 from ktui.adapters.rates.sampling import broker_counters
+from tests.support.clusters.stubs import StubPool
 from tests.support.network.slow_exporter import slow_exporter
 
 IDLE = "kafka_server_kafkarequesthandlerpool_{}requesthandleravgidle_percent 0.97"
 
 
 def poller_for(brokers: int = 1, voter: int = 101, **config: Any) -> tuple[Any, list[BrokerCounters]]:
-    state = PollState(ConnectionConfig(**config), None, None, lambda _: None)
+    state = PollState(ConnectionConfig(**config), StubPool(), None, lambda _: None)
     state.brokers = {
         each: Broker(each, "127.0.0.1", each, None, BrokerState.UP) for each in range(1, brokers + 1)
     }

@@ -21,6 +21,7 @@ from ktui.adapters.polling.poller import PollState
 from ktui.adapters.rates.sampling.idle_poller import IdleTopicsPoller
 from ktui.adapters.rates.sampling.poller import RatesPoller
 from tests.support.clusters.rates_cluster import cluster
+from tests.support.clusters.stubs import StubLink, StubPool
 from tests.support.virtual_time import run_virtual
 
 VERSION: Final = 11
@@ -28,7 +29,7 @@ MEASURED_S: Final = 15.0
 VISIBLE: Final = 40
 
 
-class SimulatedLeader:
+class SimulatedLeader(StubLink):
     """Responds to ListOffsets at once, with some topics active, and counts the traffic."""
 
     def __init__(self, pool: SimulatedPool) -> None:
@@ -62,7 +63,7 @@ class SimulatedLeader:
         return b"".join(parts)
 
 
-class SimulatedPool:
+class SimulatedPool(StubPool):
     """A pool of simulated leaders."""
 
     def __init__(self, active: set[str]) -> None:

@@ -29,10 +29,11 @@ from ktui.adapters.records.tail_snapshot import StopReason
 from ktui.adapters.records.tail_spec import TailSpec
 from ktui.adapters.records.tail_start import EARLIEST
 from tests.adapters.records.reading.batch_builders import SampleRecord, batch, legacy
+from tests.support.clusters.stubs import StubLink
 from tests.support.patience import PATIENCE_S
 
 
-class DeadLink:
+class DeadLink(StubLink):
     async def versions(self) -> dict[int, VersionRange]:
         raise ConnectError("h:1", ConnectStep.CONNECT, "connection refused", FailureKind.REFUSED)
 
