@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from array import array
 from collections.abc import Callable, Iterable, Mapping, Sequence
-from math import nan
 from typing import Any, Final
 
 from ktui.adapters.common.errors import ProtocolError
@@ -209,28 +208,11 @@ def _encode_history(history: SeriesSnapshot[Any], blobs: Blobs) -> Any:
         "tiers": tiers,
         "shown": shown,
         "totals": CLUSTER in history.slots,
-        **_split_off_lower_bounds([shown, *(values for _, _, values in tiers)], blobs),
     }
 
 
-def _split_off_lower_bounds(indexes: Iterable[int], blobs: Blobs) -> dict[str, Any]:
-    """Move the arrays that contain lower bounds to an optional field, and leave copies in which these are unknown.
-
-    Earlier releases ignore the field. They would show a stored lower bound, which is negative, as zero.
-    """
-    moved = []
-    for index in indexes:
-        if blobs[index][3::4].isascii():  # No sign bit is set.
-            continue
-        moved.append([index, blob_appender(blobs)(blobs[index])])
-        blobs[index] = little_endian(
-            array("f", [rate if rate >= 0 else nan for rate in _read_array(index, blobs)])
-        )
-    return {"lower_bounds": moved} if moved else {}
-
-
 def _with_lower_bounds(encoded: Any, blobs: Sequence[bytes]) -> Sequence[bytes]:
-    """Return the blobs as they were before `_split_off_lower_bounds`."""
+    """Restore the arrays with lower bounds, which releases up to 0.7.0 stored apart from a copy without them."""
     if "lower_bounds" not in encoded:
         return blobs
     restored = list(blobs)
@@ -291,7 +273,7 @@ def _encode_history_delta(
     touched |= _changed_slots(values, old) | _changed_slots(current.shown, before.shown)
     slots = array("i", sorted(touched))
     has_same_slots = current.slots is before.slots
-    encoded: dict[str, Any] = {
+    return {
         "slots": None
         if has_same_slots
         else [[_encode_key(k), s] for k, s in current.slots.items() if before.slots.get(k) != s],
@@ -304,7 +286,6 @@ def _encode_history_delta(
         "values": _append_array(array("f", [values[slot] for slot in slots]), blobs),
         "shown": _append_array(array("f", [current.shown[slot] for slot in slots]), blobs),
     }
-    return encoded | _split_off_lower_bounds([encoded["values"], encoded["shown"]], blobs)
 
 
 def _changed_slots(current: array[float], before: array[float]) -> set[int]:

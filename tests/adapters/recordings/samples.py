@@ -9,7 +9,6 @@ from enum import Enum
 from itertools import count
 from typing import Any, Union, get_args, get_origin, get_type_hints
 
-from ktui.adapters.common.errors import FailureKind
 from tests.adapters.cluster.clusters import table
 
 _numbers = count(1)
@@ -34,8 +33,6 @@ def sample(hint: Any, *, field: str = "") -> Any:
         return {sample(key): sample(value), sample(key): sample(value)}
     if isinstance(origin, type) and issubclass(origin, Sequence | Collection):
         return tuple(sample(get_args(hint)[0]) for _ in range(2))
-    if hint is FailureKind:
-        return FailureKind.LOGIN_TIMEOUT  # Later kinds are stored as OTHER.
     if isinstance(hint, type) and issubclass(hint, Enum):
         return list(hint)[-1]
     if dataclasses.is_dataclass(hint) and isinstance(hint, type):

@@ -163,6 +163,12 @@ def test_rates_that_are_lower_bounds_round_trip_through_a_recording() -> None:
     blobs: Blobs = []
     encoded = encode_rates(live, blobs)
     assert comparable_rates(decode_rates(encoded, blobs).view()) == comparable_rates(live)
-    del encoded["totals"]["lower_bounds"]
-    earlier = decode_rates(encoded, blobs).view()
-    assert {earlier.with_lower_bounds.per_s(CLUSTER), *earlier.with_lower_bounds.spark(CLUSTER, 15)} == {None}
+
+    # Releases up to 0.7.0 moved such arrays to the end, and left a copy without the lower bounds.
+    totals = encoded["totals"]
+    totals["lower_bounds"] = []
+    for index in (totals["shown"], *(values for _, _, values in totals["tiers"])):
+        totals["lower_bounds"].append([index, len(blobs)])
+        blobs.append(blobs[index])
+        blobs[index] = bytes(len(blobs[index]))
+    assert comparable_rates(decode_rates(encoded, blobs).view()) == comparable_rates(live)
