@@ -41,7 +41,7 @@ from ktui.tui.profiles.config import read_config
 from ktui.tui.profiles.secret_sources import read_secret
 from ktui.tui.profiles.table import ConfigTable
 from tests.support.file_encodings import check_saved
-from tests.support.leftovers.zookeeper import parse_zk_config
+from tests.support.zk_config_files import read_zk_text
 
 Chance = random.Random
 SCRAM: Final = "org.apache.kafka.common.security.scram.ScramLoginModule"
@@ -110,7 +110,7 @@ def jaas(chance: Chance) -> str:
 
 
 def jaas_as_read(file: Path) -> object:
-    return parse_zk_config(f"java.security.auth.login.config={file}", "zookeeper.properties").sasl
+    return read_zk_text(f"java.security.auth.login.config={file}").sasl
 
 
 def secret_as_read(file: Path) -> object:

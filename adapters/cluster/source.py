@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Sequence
+from collections.abc import Collection, Sequence
 from typing import Protocol
 
 from ktui.adapters.cluster.events import ClusterEvent, SourceName
@@ -33,6 +33,3 @@ class ClusterSource(Protocol):
 
     def heard_at(self) -> float | None:
         """Return the `time.monotonic()` of the last response, or None if there has been none."""
-
-
-Clock = Callable[[], float]

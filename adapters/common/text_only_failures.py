@@ -80,8 +80,3 @@ def reports_refusal(reason: str) -> bool:
 def reports_denial(reason: str) -> bool:
     """Return whether the text says that the principal lacks a permission."""
     return _DENIAL.match(reason) is not None
-
-
-def reports_step(reason: str, step: str) -> bool:
-    """Return whether the text starts with the name of a connection step."""
-    return reason.startswith(f"{step}: ")

@@ -7,7 +7,7 @@ checking the processes that its state file names.
 from __future__ import annotations
 
 import os
-from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import replace
 from itertools import cycle
@@ -33,10 +33,8 @@ from ktui.adapters.sandbox.layout import (
     ports_needed,
     remove_sandbox,
     role_addresses,
-    with_controller,
     with_node_version,
     with_workers,
-    without_zookeeper,
 )
 from ktui.adapters.sandbox.locked_jars import release_name
 from ktui.adapters.sandbox.metrics_agents import AGENT_RELEASES, metrics_url
@@ -46,7 +44,7 @@ from ktui.adapters.sandbox.nodes.lock_files import locked
 from ktui.adapters.sandbox.nodes.ports import claim_ports
 from ktui.adapters.sandbox.nodes.processes import ProcessState
 from ktui.adapters.sandbox.properties import check_properties
-from ktui.adapters.sandbox.releases import VERSIONS, can_migrate, exact_version
+from ktui.adapters.sandbox.releases import VERSIONS, exact_version
 from ktui.adapters.sandbox.security.scram import create_scram_users
 from ktui.adapters.sandbox.security.secured_files import (
     connection_methods,
@@ -67,9 +65,7 @@ from ktui.adapters.sandbox.spec import (
 from ktui.adapters.sandbox.state import Node, SandboxState, load_state, save_state
 from ktui.adapters.sandbox.storage import (
     empty_storage,
-    format_migrating_controller,
     format_storage,
-    read_stored_cluster_id,
     write_configs,
 )
 
@@ -209,54 +205,6 @@ class Sandbox:
             self._save_node(node)
             empty_storage(self._data_dir, state, node)
 
-    def migrate(self, *, skipping: Collection[str] = ()) -> SandboxStatus:
-        """Start migrating a running ZooKeeper cluster to KRaft: add a controller and restart each broker.
-
-        Return once every broker is ready again. The controller takes over by itself shortly afterwards.
-        The brokers named in `skipping` are left as they are until their next restart.
-        """
-        with self._lock():
-            state = load_state(self._data_dir)
-            if state is None or not _can_migrate(state):
-                raise SandboxError(f"{self._data_dir} has no ZooKeeper cluster to migrate")
-            (port,) = claim_ports(self._data_dir, 1, keeps=True)
-            state = with_controller(state, read_stored_cluster_id(self._data_dir, state), port)
-            save_state(self._data_dir, state)
-            format_migrating_controller(self._prepare_runtime(), self._data_dir, state)
-            self._start_nodes(state.nodes_with_role(Role.CONTROLLER), brokers=())
-            for broker in state.nodes_with_role(Role.BROKER):
-                if broker.name not in skipping:
-                    self._restart_node(broker.name)
-            return self.status()
-
-    def migrate_broker(self, name: str) -> SandboxStatus:
-        """Restart a broker of a migrating cluster in KRaft mode."""
-        with self._lock():
-            node = faults.find_node(self._require_migration(), name)
-            if node.role is not Role.BROKER:
-                raise SandboxError(f"{name} is not a broker")
-            self._save_node(replace(node, is_migrated=True))
-            self._restart_node(name)
-            return self.status()
-
-    def finalize_migration(self) -> SandboxStatus:
-        """Restart the controller without ZooKeeper and remove ZooKeeper. The sandbox is then a KRaft cluster.
-
-        Like Kafka, this does not check the brokers. One that is still in ZooKeeper mode stays so until it restarts.
-        """
-        with self._lock():
-            state = self._require_migration()
-            finalized = without_zookeeper(state)
-            save_state(self._data_dir, finalized)
-            try:
-                for controller in state.nodes_with_role(Role.CONTROLLER):
-                    self._restart_node(controller.name)
-            finally:
-                servers.stop_together(
-                    self._data_dir, [node for node in state.nodes if node not in finalized.nodes]
-                )
-            return self.status()
-
     def upgrade(self, version: str, names: Sequence[str] = ()) -> SandboxStatus:
         """Restart the named nodes, or else all controllers and brokers, one at a time on another Kafka version.
 
@@ -281,24 +229,11 @@ class Sandbox:
                 self._restart_node(node.name)
             return self.status()
 
-    def set_broker_properties(self, properties: Mapping[str, str]) -> None:
-        """Replace the properties that only brokers have. Each broker applies them at its next restart."""
-        check_properties(properties)
-        with self._lock():
-            save_state(self._data_dir, replace(self._require_state(), broker_properties=dict(properties)))
-
     def _require_state(self) -> SandboxState:
         """Return the saved state. Raises SandboxError if there is none."""
         state = load_state(self._data_dir)
         if state is None:
             raise SandboxError(f"there is no sandbox in {self._data_dir}")
-        return state
-
-    def _require_migration(self) -> SandboxState:
-        """Return the saved state. Raises SandboxError unless the cluster is migrating to KRaft."""
-        state = self._require_state()
-        if not state.is_migrating:
-            raise SandboxError(f"the sandbox in {self._data_dir} is not migrating to KRaft")
         return state
 
     def _restart_node(self, name: str) -> None:
@@ -544,11 +479,6 @@ def _lacks_quorum(state: SandboxState, starting: Sequence[Node]) -> bool:
     names, working = {node.name for node in starting}, (NodeState.RUNNING, NodeState.SLOW)
     votes = sum(node.name in names or _inspect_node(node).state in working for node in state.voters)
     return 2 * votes <= len(state.voters)
-
-
-def _can_migrate(state: SandboxState) -> bool:
-    """Return whether the sandbox is a ZooKeeper cluster that supports migration to KRaft and has not started it."""
-    return state.mode is SandboxMode.ZOOKEEPER and not state.is_migrating and can_migrate(state.kafka_version)
 
 
 def _coordinator_label(spec: SandboxSpec) -> str:

@@ -99,21 +99,6 @@ def new_state(spec: SandboxSpec, ports: Sequence[int]) -> SandboxState:
     return with_workers(state, tuple(islice(free_ports, spec.connect_workers)))
 
 
-def with_controller(state: SandboxState, cluster_id: str, port: int) -> SandboxState:
-    """Return the state of a ZooKeeper cluster with a KRaft controller added as its migration target."""
-    controller = Node(
-        name=f"{Role.CONTROLLER}-{FIRST_CONTROLLER}", role=Role.CONTROLLER, id=FIRST_CONTROLLER, port=port
-    )
-    return replace(state, cluster_id=cluster_id, nodes=(*state.nodes, controller), has_static_quorum=True)
-
-
-def without_zookeeper(state: SandboxState) -> SandboxState:
-    """Return the state of a migrating cluster as a KRaft cluster. ZooKeeper stays if a broker still uses it."""
-    is_used = not all(broker.is_migrated for broker in state.nodes_with_role(Role.BROKER))
-    nodes = tuple(node for node in state.nodes if is_used or node.role is not Role.ZOOKEEPER)
-    return replace(state, mode=SandboxMode.KRAFT, nodes=nodes)
-
-
 def with_node_version(state: SandboxState, node: Node, version: str) -> SandboxState:
     """Return the state with one node on another Kafka version, which becomes the sandbox's once all nodes have it."""
     changed = replace(

@@ -30,7 +30,6 @@ VERSIONS: Final[Mapping[str, tuple[SandboxMode, ...]]] = MappingProxyType({
 _MODE_LABELS: Final = {SandboxMode.KRAFT: "KRaft", SandboxMode.ZOOKEEPER: "ZooKeeper"}
 _MIN_DYNAMIC_QUORUM_VERSION: Final = (3, 9)
 """The first version that can add and remove controllers (KIP-853). Before it, every node's config lists them all."""
-_MIN_MIGRATION_VERSION: Final = (3, 6)
 _MIN_RELEASE_VERSION: Final = (3, 3)
 _MIN_SECURED_VERSIONS: Final = {SandboxMode.ZOOKEEPER: (3, 3), SandboxMode.KRAFT: (3, 5)}
 """The first version in each mode that reads PEM files with unencrypted keys and creates SCRAM users through the API.
@@ -87,11 +86,6 @@ def _check_release_version(release: str, mode: SandboxMode, version: str) -> Non
 def has_dynamic_quorum(version: str) -> bool:
     """Return whether this Kafka version supports a dynamic KRaft quorum, which is found through bootstrap servers."""
     return _parse_version(version) >= _MIN_DYNAMIC_QUORUM_VERSION
-
-
-def can_migrate(version: str) -> bool:
-    """Return whether a ZooKeeper cluster of this version can migrate to KRaft."""
-    return _parse_version(version) >= _MIN_MIGRATION_VERSION
 
 
 def _parse_version(version: str) -> tuple[int, ...]:

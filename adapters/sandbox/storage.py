@@ -74,28 +74,6 @@ def empty_storage(data_dir: Path, state: SandboxState, node: Node) -> None:
         _write_meta_properties(data_dir, state, node)
 
 
-def read_stored_cluster_id(data_dir: Path, state: SandboxState) -> str:
-    """Read a ZooKeeper cluster's ID from its first broker's `meta.properties`.
-
-    Raises SandboxError if there is no ID, as is the case before the brokers have run.
-    """
-    path = node_data_dir(data_dir, state.nodes_with_role(Role.BROKER)[0]) / _META_PROPERTIES
-    try:
-        lines = path.read_text(encoding="ascii").splitlines()
-        return next(line.partition("=")[2] for line in lines if line.startswith("cluster.id="))
-    except (OSError, StopIteration) as error:
-        raise SandboxError(f"{path} has no cluster ID; its brokers may never have been started") from error
-
-
-def format_migrating_controller(runtime: Runtime, data_dir: Path, state: SandboxState) -> None:
-    """Format the data directory of the controller to which a ZooKeeper cluster migrates. Its voters come from
-    its config.
-    """
-    (node,) = state.nodes_with_role(Role.CONTROLLER)
-    node_data_dir(data_dir, node).mkdir(parents=True)
-    _run_format(runtime, data_dir, state, node, ())
-
-
 def _run_format(
     runtime: Runtime, data_dir: Path, state: SandboxState, node: Node, voters: Sequence[Node]
 ) -> None:

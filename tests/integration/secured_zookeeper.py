@@ -24,8 +24,8 @@ from ktui.adapters.sandbox.spec import HOST, SandboxMode
 from ktui.adapters.zookeeper.connection.ensemble import parse_ensemble
 from ktui.adapters.zookeeper.source import ZooKeeperSource
 from tests.support.clients.raw_zookeeper import RawZooKeeper, state
-from tests.support.leftovers.zookeeper import parse_zk_config
 from tests.support.observed_source import ObservedSource
+from tests.support.zk_config_files import read_zk_text
 
 CERTIFICATES: Final = Path(__file__).parents[1] / "support" / "certificates"
 START_S: Final = 60.0
@@ -126,7 +126,7 @@ async def run_source(
     """Run a source with these settings until it has loaded everything, or reports a fault with the wanted text."""
     observed = ObservedSource(f"{HOST}:{server.tls_port if tls else server.port}")
     ensemble = parse_ensemble(f"localhost:{server.tls_port if tls else server.port}", "-z")
-    observed.source = ZooKeeperSource(ensemble, parse_zk_config(config, "zk.properties"))
+    observed.source = ZooKeeperSource(ensemble, read_zk_text(config))
     running = asyncio.create_task(observed.source.run(observed.sink))
     try:
         await observed.until(

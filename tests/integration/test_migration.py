@@ -18,6 +18,7 @@ from tests.integration.conftest import SharedSandboxes
 from tests.support.clients.independent import Librdkafka, PlainZooKeeper
 from tests.support.clients.raw_quorum import RawQuorum
 from tests.support.clusters.factory import discard, new_sandbox
+from tests.support.clusters.migration import migrate
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.terminal import Terminal, ktui
 
@@ -35,7 +36,7 @@ def migrating(sandboxes: SharedSandboxes, tmp_path: Path) -> Iterator[Sandbox]:
     )
     sandbox.up()
     Librdkafka(sandbox.bootstrap_servers).create("before", 3, 2)
-    sandbox.migrate()
+    migrate(sandbox)
     yield sandbox
     discard(sandbox)
 

@@ -27,6 +27,7 @@ from tests.integration.conftest import SharedSandboxes
 from tests.integration.upgrading import Upgrading, running
 from tests.support.clients.independent import becomes_true, wait_until
 from tests.support.clients.raw_quorum import RawQuorum
+from tests.support.clusters.migration import finalize_migration, migrate, migrate_broker
 from tests.support.clusters.reconfiguration import roll_back_migration, zookeeper_client
 from tests.support.live import Live, target
 from tests.support.patience import SERVER_PATIENCE_S, patient
@@ -240,7 +241,7 @@ def test_commands_consoles_and_watchers_follow_a_migration_and_its_rollback(
         cluster.client.create(TOPIC, assignment=[[1, 2], [2, 1]])
         sandbox, seen = cluster.sandbox, Observers(cluster, tmp_path, stack)
         seen.compare("before", "zookeeper")
-        sandbox.migrate(skipping=["broker-2"])
+        migrate(sandbox, skipping=["broker-2"])
         seen.compare("one broker prepared", "zookeeper")
         sandbox.inject_fault(FaultAction.RESTART, "broker-2")
         cluster.wait_for_log("controller-101", "to DUAL_WRITE")
@@ -249,14 +250,14 @@ def test_commands_consoles_and_watchers_follow_a_migration_and_its_rollback(
         seen.compare("rolled back", "zookeeper", is_hidden=True)
         sandbox.inject_fault(FaultAction.RESTART, "broker-1")
         seen.compare("migration disabled", "zookeeper")
-        sandbox.migrate()
+        migrate(sandbox)
         seen.compare("dual write again", "migrating", is_hidden=True)
         sandbox.inject_fault(FaultAction.STOP, "broker-2")
         seen.compare("broker stopped", "migrating", is_hidden=True)
-        sandbox.migrate_broker("broker-2")
+        migrate_broker(sandbox, "broker-2")
         seen.compare("mixed", "migrating")
-        sandbox.migrate_broker("broker-1")
+        migrate_broker(sandbox, "broker-1")
         seen.compare("all brokers moved", "kraft")
-        sandbox.finalize_migration()
+        finalize_migration(sandbox)
         seen.compare("finalized", "kraft")
     assert not seen.mismatches, "\n".join(seen.mismatches)

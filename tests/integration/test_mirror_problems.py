@@ -10,10 +10,10 @@ from confluent_kafka import Producer
 
 from ktui.adapters.groups.log_offsets import merge_ranges
 from ktui.adapters.groups.snapshot import GroupInterest
+from ktui.adapters.metrics.exporter import _build_page
 from ktui.adapters.mirror import incoming, poller
 from tests.support.clients.independent import wait_until
 from tests.support.clusters.mirror_maker import mirror_maker, one_broker, try_commit
-from tests.support.leftovers.metrics import build_metrics_page
 from tests.support.live import Live, target
 from tests.support.patience import SERVER_PATIENCE_S
 
@@ -34,7 +34,7 @@ def clusters(tmp_path_factory):
 
 
 def running_metric(live: Live) -> list[str]:
-    page = build_metrics_page(live.feed.cluster_state, merge_ranges(()), 0, each_partition=True)
+    page = _build_page(live.feed.cluster_state, merge_ranges(()), 0, set())
     samples = (samples for family, samples in page.items() if family.name == "ktui_mirror_running")
     return [text.decode().strip() for each in samples for _, text in each]
 

@@ -17,6 +17,7 @@ from tests.integration.real import Real
 from tests.integration.safe_to_stop_command import ACCEPT_ALL, stop_verdicts
 from tests.support.clients.independent import wait_until
 from tests.support.clusters.factory import running_sandbox
+from tests.support.clusters.migration import migrate
 from tests.support.live import target
 from tests.support.patience import SERVER_PATIENCE_S
 
@@ -51,7 +52,7 @@ def test_broker_is_not_safe_to_stop_during_a_migration_if_the_kraft_controller_i
 ) -> None:
     with running(SandboxSpec(SandboxMode.ZOOKEEPER, tmp_path / "cluster", brokers=1)) as real:
         real.client.create("orders")
-        status = real.cluster.migrate()
+        status = migrate(real.cluster)
         assert stop_verdicts(real, "1", *ACCEPT_ALL)[1]["unverified"] == ["controller"]
         direct = ("-z", str(status.zookeeper), "--bootstrap-controller", str(status.bootstrap_controllers))
 

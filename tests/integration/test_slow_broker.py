@@ -27,6 +27,7 @@ from tests.integration.conftest import heal
 from tests.integration.real import Real
 from tests.support.clients.independent import wait_until
 from tests.support.clusters.factory import running_sandbox
+from tests.support.clusters.reconfiguration import set_broker_properties
 from tests.support.figures import Report
 from tests.support.live import Live, target
 from tests.support.network.slow_exporter import slow_exporter
@@ -105,9 +106,9 @@ def slowed(real: Real, broker: int) -> Iterator[None]:
 
 
 def restart(real: Real, broker: int, properties: dict[str, str]) -> None:
-    real.cluster.set_broker_properties(properties)
+    set_broker_properties(real.cluster, properties)
     real.cluster.inject_fault(FaultAction.RESTART, f"broker-{broker}")
-    real.cluster.set_broker_properties({})
+    set_broker_properties(real.cluster, {})
     heal(real.cluster)
     real.done("partition", "elect", "--all-topic-partitions")
 

@@ -31,6 +31,7 @@ from tests.integration.review_helpers import DAY_S, HOUR_S, Json, Writer, findin
 from tests.support.clients.independent import wait_until
 from tests.support.clients.share_and_streams_members import ShareMember
 from tests.support.clusters.factory import running_sandbox
+from tests.support.clusters.reconfiguration import set_broker_properties
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.skips import skip_inapplicable
 
@@ -135,7 +136,7 @@ def kafka(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFacto
     spec = SandboxSpec(mode, directory, 2, 1, properties, kafka_version=version, is_combined=is_combined)
     with ExitStack() as stack:
         sandbox = stack.enter_context(running_sandbox(spec, has_faults=True))
-        sandbox.set_broker_properties({"log.cleaner.enable": "false"})
+        set_broker_properties(sandbox, {"log.cleaner.enable": "false"})
         sandbox.inject_fault(FaultAction.RESTART, "broker-2")
         real = Real.of(sandbox, tmp_path_factory.mktemp("state"))
         writer = Writer(real)

@@ -33,6 +33,8 @@ from ktui.adapters.upgrades.nodes import NodeReader
 from tests.integration.conftest import SharedSandboxes
 from tests.integration.upgrading import Upgrading, findings, running
 from tests.support.clients.independent import wait_until
+from tests.support.clusters.migration import finalize_migration, migrate, migrate_broker
+from tests.support.clusters.reconfiguration import set_broker_properties
 from tests.support.live import target
 from tests.support.patience import SERVER_PATIENCE_S
 
@@ -88,7 +90,7 @@ def guided(
 ) -> Iterator[Upgrading]:
     sandboxes.stop()
     monkeypatch.setattr("ktui.adapters.sandbox.storage.server_properties", guide_properties)
-    monkeypatch.setattr("ktui.adapters.sandbox.cluster.format_migrating_controller", format_standalone)
+    monkeypatch.setattr("tests.support.clusters.migration.format_migrating_controller", format_standalone)
     spec = SandboxSpec(
         SandboxMode.ZOOKEEPER, tmp_path / "kafka", 1, broker_properties={"num.partitions": "3"}
     )
@@ -125,18 +127,18 @@ def check_behind_a_firewall(cluster: Upgrading) -> tuple[bool | None, list[str]]
 
 def test_upgrade_check_names_the_next_step_at_each_stage_of_a_kraft_migration(guided: Upgrading) -> None:
     assert "controller-settings" in findings(guided.expect("start-migration"), "warning")
-    guided.sandbox.migrate()
+    migrate(guided.sandbox)
     report = guided.expect("migrate-brokers", "do-not-finalize")
     assert "num.partitions=3, but controller 101 has 1" in json.dumps(report)
 
-    guided.sandbox.set_broker_properties({"num.partitions": "3", "log.segment.bytes": "524288"})
-    guided.sandbox.migrate_broker("broker-1")
+    set_broker_properties(guided.sandbox, {"num.partitions": "3", "log.segment.bytes": "524288"})
+    migrate_broker(guided.sandbox, "broker-1")
     admin = AdminClient({"bootstrap.servers": guided.sandbox.bootstrap_servers, "log_level": 0})
     admin.create_topics([NewTopic("defaults", -1, -1)])["defaults"].result(SERVER_PATIENCE_S)
     guided.client.wait_for_leaders("defaults", 1)
     assert len(guided.client.topic("defaults")) == 1
     assert check_behind_a_firewall(guided) == (True, ["finalize-migration"])
-    guided.sandbox.finalize_migration()
+    finalize_migration(guided.sandbox)
     wait_until(lambda: check_behind_a_firewall(guided) == (True, []), SERVER_PATIENCE_S, "no step remains")
     assert guided.real.bounds("orders") == (0, 10)
 
@@ -151,7 +153,7 @@ def test_upgrade_check_reports_a_leftover_migration_znode_until_the_znode_is_del
 ) -> None:
     with zookeeper_client(guided) as zookeeper:
         zookeeper.create("/migration", json.dumps(LEFTOVER).encode())
-        guided.sandbox.migrate()
+        migrate(guided.sandbox)
         wait_until(
             lambda: json.loads(zookeeper.get("/controller")[0])["brokerid"] == 101,
             SERVER_PATIENCE_S,

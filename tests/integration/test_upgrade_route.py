@@ -13,7 +13,8 @@ from ktui.adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSpec
 from tests.integration.conftest import SharedSandboxes
 from tests.integration.upgrading import Upgrading, findings, running
 from tests.support.clients.independent import wait_until
-from tests.support.clusters.reconfiguration import remove_property
+from tests.support.clusters.migration import finalize_migration, migrate, migrate_broker
+from tests.support.clusters.reconfiguration import remove_property, set_broker_properties
 from tests.support.patience import SERVER_PATIENCE_S
 
 pytestmark = [pytest.mark.matrix, pytest.mark.zookeeper, pytest.mark.timeout(1_500)]
@@ -38,7 +39,7 @@ def test_following_the_upgrade_advice_takes_a_zookeeper_cluster_to_kafka_4_4_wit
         )
         written = write_records(cluster, "zookeeper", ahead_s=7_200)
         prepare(cluster)
-        migrate(cluster)
+        run_migration(cluster)
         written |= write_records(cluster, "kraft")
         upgrade(cluster)
         written |= write_records(cluster, "4.4", ahead_s=7_200)
@@ -67,16 +68,16 @@ def prepare(cluster: Upgrading) -> None:
     }
     assert "migration from ZooKeeper is not finalized" in cluster.real.refused(3, *EXECUTE)
     cluster.run_fixes(report, "segment-bytes", "removed-topic-config", "future-timestamps", "min-isr-lowered")
-    cluster.sandbox.set_broker_properties({**MIN_ISR, "inter.broker.protocol.version": "3.9"})
+    set_broker_properties(cluster.sandbox, {**MIN_ISR, "inter.broker.protocol.version": "3.9"})
     for broker in ("broker-1", "broker-2"):
         cluster.wait_until_in_sync()
         cluster.sandbox.inject_fault(FaultAction.RESTART, broker)
     assert [*findings(cluster.expect("start-migration"), "warning")] == ["migration-is-final"]
 
 
-def migrate(cluster: Upgrading) -> None:
+def run_migration(cluster: Upgrading) -> None:
     cluster.wait_until_in_sync()
-    cluster.sandbox.migrate(skipping=["broker-2"])
+    migrate(cluster.sandbox, skipping=["broker-2"])
     cluster.expect("start-migration", "do-not-finalize")
     cluster.wait_until_in_sync()
     cluster.sandbox.inject_fault(FaultAction.RESTART, "broker-2")
@@ -84,9 +85,9 @@ def migrate(cluster: Upgrading) -> None:
         report = cluster.expect("migrate-brokers", "do-not-finalize")
         assert findings(report, "blocker")["do-not-finalize"] == [{"broker": each} for each in remaining]
         cluster.wait_until_in_sync()
-        cluster.sandbox.migrate_broker(broker)
+        migrate_broker(cluster.sandbox, broker)
     cluster.expect("finalize-migration")
-    cluster.sandbox.finalize_migration()
+    finalize_migration(cluster.sandbox)
 
 
 def upgrade(cluster: Upgrading) -> None:
@@ -94,7 +95,7 @@ def upgrade(cluster: Upgrading) -> None:
     report = cluster.expect("upgrade-nodes")
     assert [*findings(report, "warning")] == ["zookeeper-config"]
     assert "inter.broker.protocol.version" in json.dumps(report["findings"])
-    cluster.sandbox.set_broker_properties(MIN_ISR)
+    set_broker_properties(cluster.sandbox, MIN_ISR)
     remove_property(cluster.sandbox, "zookeeper.session.timeout.ms")
     cluster.wait_until_in_sync()
     cluster.sandbox.upgrade("4.4", ["controller-101", "broker-1"])

@@ -22,6 +22,8 @@ from ktui.adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSpec
 from tests.integration.conftest import SharedSandboxes
 from tests.integration.upgrading import Upgrading, findings, running
 from tests.support.clients.independent import Librdkafka, becomes_true, wait_until
+from tests.support.clusters.migration import finalize_migration, migrate, migrate_broker
+from tests.support.clusters.reconfiguration import set_broker_properties
 from tests.support.patience import SERVER_PATIENCE_S
 
 pytestmark = [pytest.mark.matrix, pytest.mark.zookeeper, pytest.mark.timeout(1_500)]
@@ -54,11 +56,11 @@ def test_ignoring_an_upgrade_blocker_causes_the_failure_that_the_upgrade_check_p
 def ignore_the_protocol_version(cluster: Upgrading) -> None:
     cluster.expect("start-migration", "protocol-version", *LATER)
     cluster.sandbox.inject_fault(FaultAction.STOP, "broker-2")
-    cluster.sandbox.migrate(skipping=["broker-2"])
+    migrate(cluster.sandbox, skipping=["broker-2"])
     cluster.wait_for_log(
         "broker-1", "Unable to register broker 1 because the controller returned error UNSUPPORTED"
     )
-    cluster.sandbox.set_broker_properties(MIN_ISR)
+    set_broker_properties(cluster.sandbox, MIN_ISR)
     cluster.sandbox.inject_fault(FaultAction.RESTART, "broker-1")
 
 
@@ -73,9 +75,9 @@ def ignore_the_dead_broker(cluster: Upgrading) -> None:
 def finalize_the_migration_too_early(cluster: Upgrading) -> None:
     """Kafka accepts it. The broker in ZooKeeper mode stays active, but receives no more metadata updates."""
     cluster.wait_until_in_sync()
-    cluster.sandbox.migrate_broker("broker-1")
+    migrate_broker(cluster.sandbox, "broker-1")
     cluster.expect("migrate-brokers", "do-not-finalize", *LATER)
-    cluster.sandbox.finalize_migration()
+    finalize_migration(cluster.sandbox)
     cluster.wait_for_log("controller-101", "from MIGRATION to POST_MIGRATION")
     cluster.expect("migrate-brokers", "do-not-finalize", "controller-not-migrating", *LATER)
 

@@ -11,11 +11,11 @@ from typing import Final
 import click
 
 import ktui
-from ktui.tui.actions.permissions import permissions_markdown
 from ktui.tui.cli.examples import example_lines
 from ktui.tui.cli.help_pages import command_path
 from ktui.tui.cli.option_help import help_record
 from ktui.tui.cli.root import command_line
+from tests.tools.permissions_page import permissions_markdown
 
 PAGE: Final = Path(__file__).resolve().parents[2] / "docs" / "ktui.1"
 CODES: Final = (

@@ -12,6 +12,7 @@ from ktui.adapters.cluster.topics import Topic, TopicSettings
 from ktui.adapters.groups.log_offsets import LeaderRanges
 from ktui.adapters.live.problem_detector import ProblemDetector
 from ktui.adapters.live.state_publisher import ClusterState
+from ktui.adapters.metrics.exporter import _build_page
 from ktui.adapters.metrics.text import compress_page, response_pieces
 from ktui.adapters.polling.topic_details import TopicDetails
 from ktui.tui.cells.partition_cells import isr_cell
@@ -22,7 +23,6 @@ from ktui.tui.cli.topics.reading import TopicListOptions
 from ktui.tui.cli.topics.text import describe_lines, list_lines
 from ktui.tui.problems.verdict import health_verdict
 from ktui.widgets.text.cells import Tone
-from tests.support.leftovers.metrics import build_metrics_page
 from tests.tui.builders import NOW, broker, kraft, partition, topic
 from tests.tui.harness import console
 
@@ -59,7 +59,7 @@ def stalled() -> ClusterSnapshot:
 
 
 def metrics(snapshot: ClusterSnapshot) -> str:
-    page = build_metrics_page(ClusterState(snapshot), LeaderRanges({}, {}), NOW, each_partition=True)
+    page = _build_page(ClusterState(snapshot), LeaderRanges({}, {}), NOW, set())
     return b"".join(piece.text() for piece in response_pieces([compress_page(page, "c")])).decode()
 
 

@@ -125,8 +125,6 @@ class Command:
     """Whether the command applies to `Selection.marked_configs`. Every other change refuses them."""
     in_replay: bool | None = None
     """True if the command works only in a replay, False if it never does, and None if it works in both modes."""
-    yields_key: bool = False
-    """Unused, and kept for released callers. Every default key added after 0.1.0 gives way to the user's bindings."""
     comes_first: bool = False
     """Whether the key binding takes priority over the focused widget."""
     needs_leaders: bool = False

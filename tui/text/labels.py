@@ -9,7 +9,7 @@ from ktui.adapters.cluster.health import PartitionClass, PartitionHealth
 from ktui.adapters.cluster.model import BrokerState, Mode
 from ktui.adapters.cluster.partition_states import State, summarize_health
 from ktui.tui.text.partition_states import STATE_TEXTS, summary_text
-from ktui.widgets.text.cells import TextRun, Tone
+from ktui.widgets.text.cells import TextRun
 
 MODE_LABELS: Final = {
     Mode.KRAFT: "KRaft",
@@ -21,12 +21,6 @@ MODE_LABELS: Final = {
 PARTITION_CLASS_LABELS: Final = {which: STATE_TEXTS[State(which.value)].text for which in PartitionClass}
 CLASS_TONE: Final = {which: STATE_TEXTS[State(which.value)].tone for which in PartitionClass}
 
-STATE_TONE: Final = {
-    BrokerState.UP: Tone.MUTED,
-    BrokerState.FENCED: Tone.WARN,
-    BrokerState.SHUTTING_DOWN: Tone.WARN,
-    BrokerState.MISSING: Tone.BAD,
-}
 
 CORDONED_LABEL: Final = "up, cordoned"
 """The state of a broker that is up, but accepts no new replicas."""

@@ -11,7 +11,6 @@ from textual.theme import BUILTIN_THEMES, Theme
 
 from ktui.tui.themes.palettes import Palette, build_theme
 
-KNOWN_THEMES: Final = tuple(name for name, theme in BUILTIN_THEMES.items() if not theme.ansi)
 MIN_CONTRAST: Final = 4.5
 """The minimum contrast ratio for text, according to WCAG 2."""
 _STEPS: Final = 20

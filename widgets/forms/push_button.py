@@ -42,10 +42,6 @@ class PushButton(LineWidget, can_focus=True):
     def label(self) -> str:
         return self._label
 
-    @property
-    def is_blocked(self) -> bool:
-        return bool(self._blocked_reason)
-
     def set_label(self, label: str) -> None:
         if label != self._label:
             self._label = label

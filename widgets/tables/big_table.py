@@ -14,7 +14,6 @@ from textual.scroll_view import ScrollView
 from textual.strip import Strip
 
 from ktui.frozen import frozen
-from ktui.widgets.tables.columns import lay_out
 from ktui.widgets.tables.regions import line_regions
 from ktui.widgets.tables.reused_rows import RowStore
 from ktui.widgets.tables.rows import EMPTY_MODEL, OrderedRows, Row, RowModel
@@ -211,11 +210,6 @@ class BigTable(ScrollView, can_focus=True, inherit_bindings=False):
     def shown_columns(self) -> tuple[str, ...]:
         """Return the keys of the columns that fit in the current width."""
         return tuple(placed.spec.key for placed in self._painter.column_layout(self._content_size.width))
-
-    @property
-    def default_columns(self) -> tuple[str, ...]:
-        """Return the keys of the columns that fit in the current width when none gives way to the sort column."""
-        return tuple(placed.spec.key for placed in lay_out(self.columns, self._content_size.width - GUTTER))
 
     def set_columns(self, columns: Sequence[ColumnSpec]) -> None:
         """Replace the columns, repainting the table if they changed."""

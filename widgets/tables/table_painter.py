@@ -11,7 +11,7 @@ from ktui.widgets.tables.columns import PlacedColumn
 from ktui.widgets.tables.name_layout import lay_out_names
 from ktui.widgets.tables.names import TableNames
 from ktui.widgets.tables.row_cells import SizedCell, fitted_runs, sized_cells
-from ktui.widgets.tables.rows import Row, RowModel, TupleModel
+from ktui.widgets.tables.rows import Row, RowModel
 from ktui.widgets.tables.table_lines import GUTTER, header_line
 from ktui.widgets.text.cells import ColumnSpec, TextRun, Tone, line
 from ktui.widgets.text.painting import build_strip, line_strip
@@ -54,10 +54,6 @@ class TablePainter:
             self._width = width
             self._placed = lay_out_names(self.columns, width - GUTTER, self._sorted_by, self._names)
         return self._placed
-
-    def distinguish_names(self, rows: Sequence[Row], width: int) -> bool:
-        """Label names by comparing them with those in these rows, and return whether any text may change."""
-        return self.label_among(TupleModel(rows))
 
     def label_among(self, model: RowModel) -> bool:
         """Label names by comparing them with all names in a model, and return whether any text may change."""

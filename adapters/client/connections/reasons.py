@@ -21,7 +21,6 @@ from ktui.adapters.authentication.security import (
 from ktui.adapters.common.errors import AdapterError, ConnectError, ConnectStep, FailureKind
 from ktui.adapters.common.open_files import TOO_MANY_OPEN_FILES, is_out_of_files
 from ktui.adapters.common.password_hints import describe_stray_whitespace
-from ktui.adapters.common.text_only_failures import reports_step
 from ktui.adapters.tunnels.tunnel import TunnelError
 
 _NOT_TLS = frozenset({"WRONG_VERSION_NUMBER", "RECORD_LAYER_FAILURE", "UNEXPECTED_MESSAGE", "HTTP_REQUEST"})
@@ -213,11 +212,10 @@ def may_require_sasl(error: BaseException, security: Security, *, is_first: bool
     return is_first and not security.protocol.has_sasl and isinstance(error, EOFError | ConnectionResetError)
 
 
-def first_request_error(address: str, message: str, kind: FailureKind | None = None) -> ConnectError:
+def first_request_error(address: str, message: str, kind: FailureKind) -> ConnectError:
     """Return the failure of a connection's first request as a failure to connect. `kind` is that of the failure."""
     reason, sasl = message.removeprefix(f"{address}: "), f"{ConnectStep.SASL}: "
-    needs_sasl = reports_step(reason, ConnectStep.SASL) if kind is None else kind is FailureKind.SASL_REQUIRED
-    step = ConnectStep.SASL if needs_sasl else ConnectStep.PROTOCOL
+    step = ConnectStep.SASL if kind is FailureKind.SASL_REQUIRED else ConnectStep.PROTOCOL
     return ConnectError(address, step, reason.removeprefix(sasl), kind)
 
 

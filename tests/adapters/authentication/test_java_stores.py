@@ -35,9 +35,9 @@ from ktui.adapters.schemas.subjects import SubjectRegistry
 from tests.adapters.client.connections.stub import Stub, running
 from tests.adapters.tunnels.http_stub import serving
 from tests.support.keytool_stores import KEY_PASSWORD, PASSWORD, STORES, VARIANTS
-from tests.support.leftovers.zookeeper import parse_zk_config
 from tests.support.patience import PATIENCE_S
 from tests.support.sweeps import sweep
+from tests.support.zk_config_files import read_zk_text
 
 CERTIFICATES: Final = STORES.parent
 CA: Final = (STORES / "ca.pem").read_text()
@@ -247,12 +247,12 @@ def test_zookeeper_tls_config_loads_java_keystores(server: ssl.SSLContext, tmp_p
         f"ssl.trustStore.location={STORES / 'trust.p12'}\nssl.trustStore.passwordPath={tmp_path / 'password'}\n"
         f"ssl.keyStore.location={STORES / 'several.jks'}\nssl.keyStore.password={PASSWORD}\n"
     )
-    config = parse_zk_config(text, "zk.properties")
+    config = read_zk_text(text)
     assert config.tls is not None
     assert authenticated_name(config.tls.context(), server) == "ec"
     assert PASSWORD not in repr(config)
     with pytest.raises(ConfigError, match=rf"zookeeper\.ssl\.truststore\.password {BAD_PASSWORD}"):
-        parse_zk_config(f"{text}ssl.trustStore.password=x", "zk.properties")
+        read_zk_text(f"{text}ssl.trustStore.password=x")
 
 
 async def test_schema_registry_and_connect_clients_use_the_java_keystores_from_the_client_config(

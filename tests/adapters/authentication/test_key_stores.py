@@ -11,15 +11,20 @@ from typing import Final
 
 import pytest
 
-from ktui.adapters.authentication.key_stores import StorePurpose
+from ktui.adapters.authentication.key_stores import StoreOptions, StorePurpose, read_store
 from ktui.adapters.common.errors import ConfigError
-from tests.support.leftovers.authentication import read_pem_store
 
 CERTIFICATES: Final = Path(__file__).parents[2] / "support" / "certificates"
 CA_FILE: Final = (CERTIFICATES / "authority.pem").read_text(encoding="ascii")
 CLIENT: Final = (CERTIFICATES / "client.pem").read_text(encoding="ascii")
 KEY_BEGINS: Final = CLIENT.index("-----BEGIN PRIVATE KEY-----")
 DER: Final = ssl.PEM_cert_to_DER_cert(CA_FILE)
+
+
+def read_pem_store(path: str, what: str, role: StorePurpose) -> str:
+    """Read a store that needs no password as PEM text. Raises ConfigError."""
+    prefix = "ssl.truststore" if role is StorePurpose.TRUST else "ssl.keystore"
+    return read_store(path, what, role, StoreOptions(prefix), None).pem.reveal()
 
 
 def openssl(*words: str, given: bytes) -> bytes:

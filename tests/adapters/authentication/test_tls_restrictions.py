@@ -19,7 +19,7 @@ from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import ConfigError
 from ktui.tui.connect.form_values import form_tls_settings, prefilled_fields
 from ktui.tui.connect.pasted import parse_connection_text
-from tests.support.leftovers.zookeeper import parse_zk_config
+from tests.support.zk_config_files import read_zk_text
 
 TLS = "security.protocol=SSL\nssl.ca.location=ca.pem\n"
 OLD, NEW = ssl.TLSVersion.TLSv1_2, ssl.TLSVersion.TLSv1_3
@@ -104,6 +104,6 @@ def test_restrictions_for_brokers_do_not_apply_to_https() -> None:
 
 @pytest.mark.parametrize("name", ["zookeeper.ssl.enabled.protocols", "ssl.enabledProtocols"])
 def test_zookeeper_restrictions_apply(name: str) -> None:
-    tls = parse_zk_config(f"zookeeper.ssl.truststore.location=ca.pem\n{name}=TLSv1.3", "file").tls
+    tls = read_zk_text(f"zookeeper.ssl.truststore.location=ca.pem\n{name}=TLSv1.3").tls
     assert tls is not None
     assert [negotiated(tls.context(), newest) == "refused" for newest in (OLD, NEW)] == [True, False]

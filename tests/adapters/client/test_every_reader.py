@@ -56,10 +56,10 @@ from ktui.adapters.records.resend.lookups import fetch_full_record
 from ktui.adapters.records.search.start import open_search
 from ktui.adapters.records.tail_spec import TailSpec
 from ktui.adapters.records.tail_start import Earliest, LastRecords
+from tests.adapters.records.reading.start_offsets import look_up_starts
 from tests.support.clients.dead_letters import connect_headers
 from tests.support.clusters.log_cluster import BROKERS, NOW_MS, PRODUCER_ID, ZSTD, FakePartition, LogCluster
 from tests.support.clusters.segment_cluster import SegmentCluster
-from tests.support.leftovers.records import assign_start_offsets
 from tests.support.records import record
 from tests.support.virtual_time import run_virtual
 
@@ -208,7 +208,7 @@ async def around(wanted: Wanted) -> str | None:
 async def placed(wanted: Wanted, spec: TailSpec) -> TailContext:
     run, cluster = TailContext(spec, RecordQueue()), wanted.cluster
     run.topic_id, run.cursors[0] = cluster.topic_ids[TOPIC], PartitionCursor(0, leader=wanted.log.leader)
-    await assign_start_offsets(run, create_topic_lookup(cluster.pool, cluster, TOPIC))
+    await look_up_starts(run, cluster.pool, create_topic_lookup(cluster.pool, cluster, TOPIC))
     return run
 
 

@@ -4,7 +4,10 @@ import pytest
 
 from ktui.adapters.groups.lag import Sample, Samples, count_lost_records, evaluate_status, trend
 from ktui.adapters.groups.model import Committed, LagStatus
-from tests.support.leftovers.groups import evaluate_samples
+
+
+def status_of(history: list[Sample], *, is_held: bool, behind_s: float | None = None) -> LagStatus | None:
+    return evaluate_status(Samples.of(history), is_held=is_held, behind_s=behind_s, waits=False)
 
 
 def sample(at: float, committed: int, end: int) -> Sample:
@@ -36,13 +39,12 @@ STANDING = samples((5, 10), (5, 11), (5, 12), (5, 13))
         (samples((5, 10), (6, 12), (7, 14), (8, 16)), True, LagStatus.WARNING),
         (samples((5, 10), (6, 11), (7, 12), (8, 13)), True, LagStatus.WARNING),
         (samples((5, 10), (6, 12), (9, 14), (9, 16)), True, LagStatus.OK),
-        ([], True, None),
     ],
 )
 def test_partition_status_is_derived_from_the_sequence_of_lag_samples(
     history: list[Sample], is_held: bool, status: LagStatus | None
 ) -> None:
-    assert evaluate_samples(history, is_held=is_held) is status
+    assert status_of(history, is_held=is_held) is status
 
 
 def test_lag_trend_is_computed_from_the_first_and_last_samples() -> None:
@@ -63,13 +65,13 @@ def test_lag_trend_is_computed_from_the_first_and_last_samples() -> None:
 def test_unassigned_partition_counts_as_stopped_once_its_time_lag_exceeds_30_seconds(
     behind_s: float | None, is_held: bool, status: LagStatus | None
 ) -> None:
-    assert evaluate_samples(samples((5, 9)), is_held=is_held, behind_s=behind_s) is status
+    assert status_of(samples((5, 9)), is_held=is_held, behind_s=behind_s) is status
 
 
 @pytest.mark.parametrize("is_held", [True, False])
 def test_commit_beyond_the_log_end_is_reported_immediately(is_held: bool) -> None:
-    assert evaluate_samples([sample(0, 12, 10)], is_held=is_held) is LagStatus.BEYOND_END
-    assert evaluate_samples(samples((12, 10), (12, 11), (12, 12)), is_held=is_held) is LagStatus.OK
+    assert status_of([sample(0, 12, 10)], is_held=is_held) is LagStatus.BEYOND_END
+    assert status_of(samples((12, 10), (12, 11), (12, 12)), is_held=is_held) is LagStatus.OK
 
 
 def test_lag_excludes_records_below_the_log_start_offset() -> None:
@@ -79,7 +81,7 @@ def test_lag_excludes_records_below_the_log_start_offset() -> None:
 def test_share_group_is_not_stalled_if_its_lag_falls_while_its_start_offset_stays_the_same() -> None:
     working = [Sample(10.0 * number, 5, 100, 90 - number) for number in range(4)]
     hanging = [Sample(10.0 * number, 5, 100, 90) for number in range(4)]
-    assert [evaluate_samples(reported, is_held=True) for reported in (working, hanging)] == [
+    assert [status_of(reported, is_held=True) for reported in (working, hanging)] == [
         LagStatus.OK,
         LagStatus.STALLED,
     ]
@@ -102,4 +104,4 @@ def test_records_count_as_lost_if_the_committed_offset_stays_below_the_log_start
 @pytest.mark.parametrize(("rate", "status"), [(5, LagStatus.WARNING), (10, LagStatus.OK), (14, LagStatus.OK)])
 def test_dip_at_each_commit_does_not_hide_growing_lag(rate: int, status: LagStatus, phase: int) -> None:
     history = [sample(at, rate * (at - at % 15), 12_000 + 10 * at) for at in range(phase, phase + 60, 4)]
-    assert evaluate_status(Samples.of(history), is_held=True, behind_s=1200.0, waits=False) is status
+    assert status_of(history, is_held=True, behind_s=1200.0) is status

@@ -11,6 +11,7 @@ import pytest
 from ktui.adapters.alerts.lasting_lag import is_still_lagging
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.common.steps import run_steps_sync
+from ktui.adapters.groups.activity.presence import Presence
 from ktui.adapters.groups.history.commit_patterns import (
     MAX_STOPPED_GROUPS,
     CommitPattern,
@@ -30,7 +31,6 @@ from ktui.tui.problems.descriptions import problem_title
 from tests.adapters.groups.problem_builders import NOW, detail, found, part, view
 from tests.adapters.groups.store_steps import take_ends, take_records
 from tests.adapters.groups.watched_group import WatchedGroup, end_at
-from tests.support.leftovers.membership import membership_times
 
 HOUR_S, DAY_S = 3_600.0, 86_400.0
 
@@ -237,7 +237,7 @@ def test_last_active_time_is_unknown_for_an_empty_group_if_list_groups_omits_its
     listed = replace(view(empty(None)).listed[0], state=None)
     assumed = GroupDetail("g", read_at=NOW, manned_at=NOW)
     described = GroupReport(GroupDescription("g", "Empty", (), ""), {})
-    assert membership_times(described, listed, assumed, NOW + 5).manned_at is None
+    assert Presence.of(assumed, listed).after(described.seen, listed, NOW + 5).last_member_at is None
 
 
 @pytest.mark.parametrize(

@@ -26,13 +26,13 @@ from ktui.adapters.groups.log_offsets import LeaderRanges
 from ktui.adapters.groups.model import GroupDetail, GroupType
 from ktui.adapters.live.connect import make_cluster
 from ktui.adapters.live.state_publisher import ClusterState
-from ktui.adapters.metrics.exporter import MetricsExporter
+from ktui.adapters.metrics.exporter import MetricsExporter, _build_page
 from ktui.adapters.metrics.gzip_pieces import compress_piece, join_as_gzip
 from ktui.adapters.metrics.server import MetricsServer
 from ktui.adapters.metrics.text import MetricsPage, compress_page, response_pieces
 from ktui.adapters.watch.watcher import WatcherHealth
 from ktui.tui.cli.watch.runner import parse_listen_address
-from tests.support.leftovers.metrics import build_metrics_page
+from tests.support.clusters.stubs import StubPool
 from tests.support.programs.watch_process import HOST, samples
 from tests.tui.builders import NOW, kraft, partition, topic
 from tests.tui.group_builders import READER, detail, listed, part, view
@@ -54,7 +54,9 @@ def page(
     kind: GroupType = GroupType.CLASSIC,
 ) -> MetricsPage:
     known = view(*(listed(one.name, type=kind) for one in groups), details={one.name: one for one in groups})
-    return build_metrics_page(ClusterState(of, groups=known), RANGES, NOW - 1, each_partition=each)
+    return _build_page(
+        ClusterState(of, groups=known), RANGES, NOW - 1, set() if each else {"topics", "groups"}
+    )
 
 
 def text_of(**pages: MetricsPage) -> str:
@@ -304,7 +306,7 @@ async def test_topics_and_groups_are_aggregated_separately_and_the_switch_is_log
     snapshot = kraft([topic("orders", [partition(index, (1, 2, 3)) for index in range(partitions)])])
     state, log = ClusterState(snapshot, groups=view(*map(listed, details), details=details)), []
     poller = SimpleNamespace(pace=1, view=state.groups, is_mid_cycle=False)
-    cluster = SimpleNamespace(pool=None, pictures=SimpleNamespace(picture=state), groups=poller)
+    cluster = SimpleNamespace(pool=StubPool(), pictures=SimpleNamespace(picture=state), groups=poller)
     exporter = MetricsExporter(cluster, "c", interval_s=0.1, log=log.append)
     with suppress(TimeoutError):
         await asyncio.wait_for(exporter._render_pages(), 3)

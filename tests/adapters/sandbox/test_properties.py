@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from ktui.adapters.sandbox.errors import SandboxError
-from ktui.adapters.sandbox.layout import check_spec, new_id, with_controller
+from ktui.adapters.sandbox.layout import check_spec, new_id
 from ktui.adapters.sandbox.properties import (
     check_properties,
     properties_text,
@@ -17,6 +17,7 @@ from ktui.adapters.sandbox.properties import (
 from ktui.adapters.sandbox.spec import Role, SandboxMode, SandboxSpec
 from ktui.adapters.sandbox.state import Node, SandboxState
 from tests.adapters.sandbox.properties_helpers import DIRECTORY, read, state_of
+from tests.support.clusters.migration import with_controller
 
 
 def named(state: SandboxState, name: str) -> Node:

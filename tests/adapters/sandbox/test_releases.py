@@ -9,8 +9,9 @@ import pytest
 from ktui.adapters.sandbox.errors import SandboxError
 from ktui.adapters.sandbox.layout import new_state
 from ktui.adapters.sandbox.properties import server_properties
-from ktui.adapters.sandbox.releases import NEWEST, VERSIONS, can_migrate, exact_version, resolve_version
+from ktui.adapters.sandbox.releases import NEWEST, VERSIONS, exact_version, resolve_version
 from ktui.adapters.sandbox.spec import SandboxMode, SandboxSecurity, SandboxSpec
+from tests.support.clusters.migration import can_migrate
 
 DIRECTORY = Path("/data")
 

@@ -9,12 +9,13 @@ from pathlib import Path
 import pytest
 
 from ktui.adapters.sandbox.errors import SandboxError
-from ktui.adapters.sandbox.layout import with_controller, with_node_version, without_zookeeper
+from ktui.adapters.sandbox.layout import with_node_version
 from ktui.adapters.sandbox.properties import server_properties
 from ktui.adapters.sandbox.spec import SandboxMode
 from ktui.adapters.sandbox.state import STATE_FILE, SandboxState, load_state, save_state
 from ktui.tui.cli.sandbox.choice import SandboxOptions, build_sandbox_spec
 from tests.adapters.sandbox.properties_helpers import DIRECTORY, read, state_of
+from tests.support.clusters.migration import with_controller, without_zookeeper
 
 
 def values(state: SandboxState, key: str) -> list[str | None]:

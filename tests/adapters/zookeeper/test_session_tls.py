@@ -18,7 +18,7 @@ from ktui.adapters.zookeeper.connection.session import KazooSession
 from ktui.adapters.zookeeper.connection.zk_config import NO_ZK_CONFIG, ZkConfig
 from tests.adapters.zookeeper.server import FakeServer
 from tests.adapters.zookeeper.tree import Tree
-from tests.support.leftovers.zookeeper import parse_zk_config
+from tests.support.zk_config_files import read_zk_text
 
 CERTIFICATES = Path(__file__).parents[2] / "support" / "certificates"
 CA_FILE = CERTIFICATES / "authority.pem"
@@ -32,7 +32,7 @@ def config(*, trusts: bool = True, identity: str | None = None) -> ZkConfig:
         lines.append(f"zookeeper.ssl.truststore.location={CA_FILE}")
     if identity:
         lines.append(f"zookeeper.ssl.keystore.location={CERTIFICATES / identity}")
-    return parse_zk_config("\n".join(lines), "zk.properties")
+    return read_zk_text("\n".join(lines))
 
 
 @asynccontextmanager

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import shutil
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
 from dataclasses import replace
 
@@ -13,8 +13,10 @@ from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.layout import node_data_dir
 from ktui.adapters.sandbox.nodes.faults import find_node
 from ktui.adapters.sandbox.nodes.ports import claim_ports
+from ktui.adapters.sandbox.properties import check_properties
 from ktui.adapters.sandbox.spec import HOST, FaultAction, Role
 from ktui.adapters.sandbox.state import save_state
+from tests.support.clusters.migration import require_migration
 from tests.support.patience import SERVER_PATIENCE_S
 
 
@@ -32,7 +34,7 @@ def zookeeper_client(sandbox: Sandbox) -> Iterator[KazooClient]:
 
 def roll_back_migration(sandbox: Sandbox) -> None:
     """Leave dual-write mode as Kafka's guide says. Each broker drops its migration settings at its next restart."""
-    state, directory = sandbox._require_migration(), sandbox.status().data_dir
+    state, directory = require_migration(sandbox), sandbox.status().data_dir
     (controller,) = state.nodes_with_role(Role.CONTROLLER)
     sandbox.inject_fault(FaultAction.KILL, controller.name)
     shutil.rmtree(node_data_dir(directory, controller))
@@ -55,7 +57,7 @@ def add_listener(sandbox: Sandbox, name: str) -> str:
     try:
         sandbox.inject_fault(FaultAction.RESTART, name)
     finally:
-        sandbox.set_broker_properties(state.broker_properties)
+        set_broker_properties(sandbox, state.broker_properties)
     return f"{HOST}:{port}"
 
 
@@ -64,3 +66,10 @@ def remove_property(sandbox: Sandbox, name: str) -> None:
     state = sandbox._require_state()
     kept = {key: value for key, value in state.properties.items() if key != name}
     save_state(sandbox.status().data_dir, replace(state, properties=kept))
+
+
+def set_broker_properties(sandbox: Sandbox, properties: Mapping[str, str]) -> None:
+    """Replace the properties that only brokers have. Each broker applies them at its next restart."""
+    check_properties(properties)
+    with sandbox._lock():
+        save_state(sandbox._data_dir, replace(sandbox._require_state(), broker_properties=dict(properties)))

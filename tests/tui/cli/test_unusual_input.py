@@ -8,7 +8,6 @@ import shlex
 import sys
 from dataclasses import replace
 from pathlib import Path
-from unittest.mock import Mock
 
 import click
 import pytest
@@ -23,8 +22,6 @@ from ktui.adapters.changes.shell import format_ktui_command
 from ktui.adapters.changes.topic_spec import DeleteTopic
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import ConfigError
-from ktui.adapters.records.filters.conditions import DecodedKeyCondition, KeyIs
-from ktui.adapters.records.filters.filter import Filter
 from ktui.adapters.records.partitioning.learner import PartitionerLearner
 from ktui.adapters.records.writing.lines import JsonLineParser, TextLineParser
 from ktui.tui.cli.changes.change_command import parse_field_values
@@ -33,7 +30,6 @@ from ktui.tui.cli.records import produce_runner
 from ktui.tui.cli.records.produce import build_line_parser
 from ktui.tui.profiles.config import _parse_config
 from tests.adapters.changes.examples import EXAMPLES
-from tests.support.leftovers.records import numeric_key_hint
 from tests.support.patience import PATIENCE_S
 from tests.tui.cli.example_parser import parse
 from tests.tui.cli.usage_errors import usage_error
@@ -189,17 +185,6 @@ def test_acl_with_a_star_as_its_prefix_gets_a_warning_to_use_the_literal_pattern
     (warning,) = ineffective_acl_warnings(entry)
     assert "To match all names, use * with the literal pattern type" in warning
     assert not list(ineffective_acl_warnings(replace(entry, pattern="literal")))
-
-
-def test_tail_suggests_an_integer_key_format_if_a_numeric_key_may_be_stored_as_binary() -> None:
-    number = Filter((KeyIs(b"42"),))
-    assert str(numeric_key_hint(number, samples=0, bits=None)).endswith("--key-format int64 or int32")
-    assert str(numeric_key_hint(number, samples=9, bits=32)).endswith("format int32")
-    assert numeric_key_hint(number, samples=9, bits=None) is None
-    assert numeric_key_hint(
-        Filter((DecodedKeyCondition(KeyIs(b"42"), Mock(), Mock()),)), samples=0, bits=None
-    )
-    assert numeric_key_hint(Filter((KeyIs(b"c42"), KeyIs((42).to_bytes(8)))), samples=0, bits=None) is None
 
 
 @pytest.mark.parametrize(

@@ -9,7 +9,6 @@ from ktui.adapters.common.masking import MaskRule, Masks
 from ktui.adapters.records.decoding.decoder import Decoder
 from ktui.adapters.records.record import TimestampType
 from ktui.tui.exports.record_json import record_line
-from tests.support.leftovers.exports import record_document
 from tests.support.records import record
 
 
@@ -57,6 +56,6 @@ def test_record_json_encodes_binary_data_as_base64_and_escapes_control_character
 
 def test_record_json_replaces_masked_keys_and_fields_with_asterisks() -> None:
     rules = (MaskRule("orders", ".id"), MaskRule("orders", part=RecordPart.KEY))
-    document = record_document(record(headers=()), Decoder(masks=Masks(rules)))
+    document = json.loads(record_line(record(headers=()), Decoder(masks=Masks(rules))))
     assert (document["key"], document["value"]) == ("***", '{"id":"***"}')
-    assert record_document(record(), Decoder()) == record_document(record())
+    assert json.loads(record_line(record(), Decoder())) == json.loads(record_line(record()))

@@ -10,13 +10,14 @@ import pytest
 from rich.color import Color as RichColor
 from rich.color import ColorSystem
 from textual.color import Color
+from textual.theme import BUILTIN_THEMES
 
 from ktui.adapters.common.errors import ConfigError
 from ktui.tui.console.settings import ConsoleAppearance
 from ktui.tui.profiles.config import Config, read_config
 from ktui.tui.themes.palettes import OWN_THEMES, resolve_appearance
 from ktui.tui.themes.saved_theme import save_theme
-from ktui.tui.themes.textual_themes import KNOWN_THEMES, adapt_textual_theme
+from ktui.tui.themes.textual_themes import adapt_textual_theme
 from tests.tui.builders import small, without_broker_2
 from tests.tui.harness import Console, console
 
@@ -121,7 +122,7 @@ async def test_theme_command_selects_the_named_theme_or_the_next_theme_if_none_i
             assert shown.app.current_theme.variables["text-primary"] == adapt_textual_theme(worn).primary
 
 
-@pytest.mark.parametrize("name", KNOWN_THEMES)
+@pytest.mark.parametrize("name", [name for name, theme in BUILTIN_THEMES.items() if not theme.ansi])
 def test_themes_borrowed_from_the_textual_library_have_enough_contrast(name: str) -> None:
     made = adapt_textual_theme(name).variables | {
         part: getattr(adapt_textual_theme(name), part) for part in ("background", "surface", "foreground")

@@ -12,7 +12,6 @@ import pytest
 from textual import events
 
 from ktui.adapters.changes.executor import ChangePaths
-from ktui.adapters.changes.reassignments.throttle import CLEAR_THROTTLE_COMMAND
 from ktui.adapters.changes.topics.definition import TopicDefinition, save_definition
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.tui.dialogs import form_flow
@@ -20,9 +19,7 @@ from ktui.tui.dialogs.host import show_change
 from ktui.tui.text.times import TimeFormatter
 from ktui.tui.views.tabs import current_tab
 from ktui.widgets.tables.big_table import BigTable
-from ktui.widgets.text.cells import line, plain
 from tests.adapters.changes.in_memory_cluster import SlowCluster
-from tests.support.leftovers.console_advice import with_console_keys
 from tests.tui.builders import NOW, kraft, partition, topic
 from tests.tui.harness import console
 from tests.tui.views.administration import SNAPSHOT, Stage, on_topics, opened
@@ -322,13 +319,6 @@ async def test_starting_a_reassignment_opens_the_reassignments_screen_and_report
         assert current_tab(ui.app.page_stack.places) == "topics"
         slow.arrive("payments", 0)
         await ui.until(lambda: "Reassigned 1 partition." in ui.text)
-
-
-def test_advice_to_remove_a_throttle_names_the_console_shortcut_instead_of_the_cli_command() -> None:
-    (advice,) = with_console_keys(
-        (line(f"To remove it, run: {CLEAR_THROTTLE_COMMAND}"),), lambda command: "T"
-    )
-    assert plain(advice) == "To remove it, press T in :reassignments."
 
 
 async def test_enter_on_a_partition_opens_the_topic_page_with_that_partition_selected(stage: Stage) -> None:

@@ -202,7 +202,7 @@ async def test_form_ignores_further_submits_while_waiting_for_a_response() -> No
         assert len(app.sent) == 1
         assert app.results == []
         assert "there is no response yet" in part(pilot, "sentence")
-        assert app.form.query_one("#send", PushButton).is_blocked
+        assert app.form.query_one("#send", PushButton)._blocked_reason
         await pilot.press("escape")
         await pilot.pause()
         assert app.results == [None]

@@ -7,13 +7,12 @@ from contextlib import suppress
 
 import pytest
 
-from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.fetching.failures import TRUNCATED_SEGMENT_HINT, describe_lookup_failure
 from ktui.adapters.client.protocol.error_codes import ErrorCode, error_for_code
 from ktui.adapters.client.reader import PartitionReader
-from ktui.adapters.client.requests.fetch import FetchedTopic
 from ktui.adapters.client.time_lookup.scan import Scan
 from ktui.adapters.common.errors import AdapterError, ConnectionLostError, ProtocolError
+from ktui.adapters.records.reading.record_stream import RecordStream
 from ktui.adapters.records.reading.start import stream_tail
 from ktui.adapters.records.tail_spec import TailSpec
 from ktui.adapters.records.tail_start import EARLIEST, Offset
@@ -29,7 +28,6 @@ from tests.adapters.client.fetching.whole_log_readers import (
 )
 from tests.support.clusters.log_cluster import NOW_MS, FakePartition
 from tests.support.clusters.segment_cluster import SegmentCluster
-from tests.support.leftovers.readers import fetched_records
 from tests.support.virtual_time import run_virtual
 
 BITS = range(61 * 8)
@@ -186,14 +184,15 @@ def test_tail_exits_2_if_a_header_is_zeroed(
     assert run_virtual(run(), monkeypatch) == code
 
 
-def test_fetched_records_raises_for_an_invalid_header(monkeypatch) -> None:
+def test_a_stream_names_the_offsets_behind_an_invalid_header(monkeypatch) -> None:
     cluster, log = filled()
     flip(cluster, log, 20, 8 * 8 + 7)
-    link, topic = cluster.pool.link(1, Lane.TAIL, timeout_s=5), FetchedTopic(TOPIC, cluster.topic(TOPIC).id)
+    reader = PartitionReader(cluster.client, cluster.topic(TOPIC), read_committed=True)
+    records = RecordStream(reader, 0, range(END), fetch_bytes=1 << 20)
+    run_virtual(records.read(), monkeypatch)
+    records.require_intact(20)
     with pytest.raises(ProtocolError, match="20 to 29"):
-        run_virtual(
-            fetched_records(link, topic, 0, 0, END, most_bytes=1 << 20, reads_committed=True), monkeypatch
-        )
+        records.require_intact()
 
 
 def test_a_scan_for_a_time_fails_only_if_damage_precedes_the_record(monkeypatch) -> None:

@@ -13,12 +13,14 @@ from ktui.adapters.client.requests.fetch_wire import (
     LOWEST,
     FetchOptions,
     PartitionFetch,
+    TopicFetch,
+    decode_topics,
+    encode_topics,
     is_flexible,
     version_for,
 )
 from ktui.adapters.common.errors import NotSupportedError, ProtocolError
 from tests.adapters.client.connections.scripted_link import Sent, response
-from tests.support.leftovers.client import decode, encode
 
 VERSIONS = range(LOWEST, HIGHEST + 1)
 ID = uuid.UUID(int=7)
@@ -27,11 +29,9 @@ ID = uuid.UUID(int=7)
 @pytest.mark.parametrize("version", VERSIONS)
 def test_fetch_request_is_readable_by_kio(version: int) -> None:
     fetches = [PartitionFetch(3, 1 << 40, 1 << 20, 9, 8), PartitionFetch(11, 0, 5)]
-    body = encode(
+    body = encode_topics(
         version,
-        "orders",
-        ID.bytes,
-        fetches,
+        [TopicFetch("orders", ID.bytes, fetches)],
         FetchOptions(500, 1 << 22, reads_committed=True, rack="r1", min_bytes=2),
     )
     read: Any = Sent(1, version, body, is_flexible(version)).read()
@@ -93,7 +93,7 @@ def test_fetch_response_written_by_kio_is_decoded(version: int) -> None:
     for _ in range(60):
         wanted = parts(chance, version)
         data = fetch_response(version, wanted)
-        fetched = decode(version, data)
+        fetched = decode_topics(version, data)[0]
         assert (fetched.throttle_ms, fetched.error) == (70, 0)
         assert len(fetched.parts) == len(wanted)
         for part, given in zip(fetched.parts, wanted, strict=True):
@@ -120,7 +120,7 @@ def test_corrupted_fetch_response_never_yields_record_positions_outside_the_resp
             for _ in range(chance.randint(1, 3)):
                 data[chance.randrange(len(data))] = chance.randrange(256)
         try:
-            fetched = decode(version, bytes(data))
+            fetched = decode_topics(version, bytes(data))[0]
         except ProtocolError:
             continue
         assert all(0 <= part.start <= part.end <= len(data) for part in fetched.parts)

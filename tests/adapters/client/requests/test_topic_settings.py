@@ -2,25 +2,40 @@
 
 from __future__ import annotations
 
+import asyncio
 import random
+from contextlib import closing
 from typing import Any
 
 import pytest
 from kio.index import load_response_schema
 from kio.serial import entity_reader
 
+from ktui.adapters.client.connections.link import VersionRange
 from ktui.adapters.client.protocol.topic_settings import TOPIC_NAMES
-from ktui.adapters.client.requests.topic_settings import fetch_topic_overrides, fetch_topic_settings
+from ktui.adapters.client.requests.topic_settings import (
+    TopicSettingsResponse,
+    fetch_topic_overrides,
+    fetch_topic_settings,
+)
 from ktui.adapters.cluster.topics import TopicSettings
 from ktui.adapters.common.errors import AuthorizationError, NotSupportedError, ProtocolError, RequestError
-from tests.adapters.client.connections.scripted_link import response, scripted
+from tests.adapters.client.connections.scripted_link import ScriptedLink, response, scripted
 from tests.support.calls import calls_of
-from tests.support.leftovers.client import decode_response
 
 VERSIONS = range(1, 5)
 LATEST = 4
 CALLS_PER_TOPIC = 10
 """Decoding a topic's four settings field by field takes about 100 calls."""
+
+
+def decode_response(version: int, data: bytes) -> TopicSettingsResponse:
+    """Request settings from a broker that responds with these bytes."""
+    link = ScriptedLink({32: VersionRange(version, version)}, [data])
+    with closing(
+        asyncio.new_event_loop()
+    ) as loop:  # `asyncio.run` would format the result, which adds calls.
+        return loop.run_until_complete(fetch_topic_settings(link, ["a"], TOPIC_NAMES))
 
 
 def topic_result(name: str, *values: str | None, error: int = 0) -> dict[str, Any]:
@@ -99,6 +114,7 @@ def test_describe_configs_response_cut_off_at_any_byte_is_a_protocol_error(versi
 def test_decoding_500_identical_topic_configs_takes_few_function_calls_per_topic() -> None:
     topics = [topic_result(f"topic-{number}", "2", "604800000", "-1", "delete") for number in range(500)]
     data = response(32, LATEST, {"results": topics})
+    assert len(decode_response(LATEST, data).settings) == len(topics)
     assert calls_of(lambda: decode_response(LATEST, data)) < CALLS_PER_TOPIC * len(topics)
 
 

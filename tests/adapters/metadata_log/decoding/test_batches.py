@@ -1,4 +1,4 @@
-"""Batch framing, checksums and compression, with truncated and corrupt data, through the released functions."""
+"""Batch framing, checksums and compression, with truncated and corrupt data."""
 
 from __future__ import annotations
 
@@ -10,6 +10,7 @@ import pytest
 from crc32c import crc32c
 
 from ktui.adapters.metadata_log.decoding.batches import CorruptLogBatchError
+from ktui.adapters.metadata_log.decoding.reader import TornWriteError, iter_log_batches, iter_segment
 from tests.adapters.metadata_log.reference_log import (
     Record,
     batch_bytes,
@@ -18,7 +19,6 @@ from tests.adapters.metadata_log.reference_log import (
     record_bytes,
     value_of,
 )
-from tests.support.leftovers.metadata_batches import batch_size, iter_batches, iter_log_batches, read_batch_at
 
 VALUES = [value_of(Record(12, {"name": "metadata.version", "level": level})) for level in (30, 31)]
 
@@ -39,9 +39,9 @@ def test_leader_change_batch_is_recognized_as_a_control_batch() -> None:
 
 
 def test_incomplete_batch_at_the_end_of_the_metadata_log_is_skipped() -> None:
-    whole = batch_bytes(VALUES)
+    whole = batch_bytes(VALUES, 11)
     for size in range(len(whole)):
-        assert read_batch_at(whole[:size], 0) == (None, 0)
+        assert not list(iter_log_batches(whole[:size]))
         assert [b.base_offset for b in iter_log_batches(batch_bytes(VALUES, 9) + whole[:size])] == [9]
 
 
@@ -49,7 +49,7 @@ def test_checksum_error_gives_the_byte_positions_of_the_corrupt_batch_and_the_ne
     first, second = batch_bytes(VALUES), bytearray(batch_bytes(VALUES, 2))
     second[-3] ^= 1
     with pytest.raises(CorruptLogBatchError, match="batch 2: checksum mismatch") as caught:
-        list(iter_log_batches(first + bytes(second) + first))
+        list(iter_log_batches(first + bytes(second) + batch_bytes(VALUES, 4)))
     assert (caught.value.position, caught.value.next_position) == (len(first), len(first) + len(second))
 
 
@@ -98,10 +98,9 @@ def test_consecutive_metadata_log_batches_are_read_in_order() -> None:
 
 def test_file_is_read_from_an_offset_and_must_not_be_truncated() -> None:
     first, second = batch_bytes(VALUES), batch_bytes(VALUES, 2)
-    assert batch_size(first + second) == len(first)
-    assert [batch.base_offset for batch in iter_batches(first + second, 3)] == [2]
-    with pytest.raises(CorruptLogBatchError, match="truncated"):
-        list(iter_batches(first + second[:-1], 0))
+    assert [batch.base_offset for batch in iter_segment(first + second, 0, 3)] == [2]
+    with pytest.raises(TornWriteError, match="unfinished batch"):
+        list(iter_segment(first + second[:-1], 0, 0))
 
 
 def _gzip(raw: bytes) -> bytes:

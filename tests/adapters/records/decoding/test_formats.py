@@ -23,7 +23,6 @@ from ktui.tui.exports.record_json import record_line
 from tests.adapters.records.decoding.avro_samples import avro, framed
 from tests.adapters.records.decoding.stub_registry import StubRegistry
 from tests.adapters.records.matching.encoded_values import WRITERS, envelope
-from tests.support.leftovers.exports import record_document
 from tests.support.searches import offsets, search
 from tests.tui.scripted_tail import record
 
@@ -55,7 +54,7 @@ def test_exported_record_has_both_the_decoded_value_and_the_original_bytes(
     (line,) = record_line(record(0, value=data), AUTO).splitlines()
     document = json.loads(line)
     assert document.pop("decoded") == {"value": content, "value_format": name}
-    assert document == record_document(record(0, value=data), Decoder())
+    assert document == json.loads(record_line(record(0, value=data), Decoder()))
 
 
 @pytest.mark.parametrize("path", [".name", ".payload.name", "..name"])
@@ -66,7 +65,7 @@ def test_record_mask_applies_under_every_decoding_format(form: DataFormat, path:
     wrapped, packed = envelope(1, 1, "secret"), msgpack.packb({"name": "secret"})
     for data in (b'{"name":"secret"}', wrapped, gzip.compress(wrapped), packed, packed + b"x", b"secret\0\0"):
         each = record(0, data, data)
-        document = record_document(each, decoder)
+        document = json.loads(record_line(each, decoder))
         assert document["masked"] == ["key", "value"]
         assert MASK in document["value"]
         assert "secret" not in json.dumps(document) + tail_text.record_line(each, None, decoder)

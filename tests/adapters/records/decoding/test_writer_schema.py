@@ -9,17 +9,20 @@ import pytest
 
 from ktui.adapters.common.decoded_text import DecodedText, RecordPart, TextForm
 from ktui.adapters.common.masking import MaskRule, Masks
-from ktui.adapters.parsing.json_fields import ABSENT, EvaluationPendingError
+from ktui.adapters.parsing.json_fields import EvaluationPendingError
 from ktui.adapters.records.decoding.decoder import Decoder
 from ktui.adapters.records.decoding.registry_client import SubjectSchemaId
 from ktui.adapters.records.decoding.schemas import SchemaRegistry
-from ktui.adapters.records.decoding.writer_schema import WriterSchema, detect_writer_schema
+from ktui.adapters.records.decoding.writer_schema import Headers, WriterSchema, detect_writer_schema
 from ktui.adapters.records.filters.parser import parse_filter
+from ktui.adapters.records.reading.context import TailContext
+from ktui.adapters.records.reading.record_buffer import RecordBuffer
+from ktui.adapters.records.reading.start import make_filter_adapter
 from ktui.adapters.records.record import Record, TimestampType
+from ktui.adapters.records.tail_spec import TailSpec
 from tests.adapters.records.decoding.avro_samples import avro, framed
 from tests.adapters.records.decoding.registry_samples import GUID, WRITTEN
 from tests.adapters.records.decoding.stub_registry import CONFLUENT_8, StubRegistry
-from tests.support.leftovers.filter_decoders import KeyTextDecoder, ValueJsonDecoder
 
 IN_HEADER = b"\x01" + GUID.bytes
 
@@ -108,37 +111,38 @@ async def test_keys_and_values_are_decoded_with_their_registry_schemas_for_filte
 ) -> None:
     stub.add(1, '"string"')
     stub.add(str(GUID), {"type": "record", "name": "K", "fields": [{"name": "id", "type": "int"}]})
-    registry, reported = SchemaRegistry(stub.url), list[str]()
-    keys, values = KeyTextDecoder(registry, reported.append), ValueJsonDecoder(registry, reported.append)
-    plain, by_header = (
-        framed(1, b"\x06c42"),
-        [("__key_schema_id", IN_HEADER), ("__value_schema_id", IN_HEADER)],
-    )
+    registry = SchemaRegistry(stub.url)
+    run = TailContext(TailSpec("t"), RecordBuffer(1 << 20, None))
+    adapt = make_filter_adapter(registry, run)
+
+    def matches(text: str, key: bytes | None, value: bytes | None = None, headers: Headers = ()) -> bool:
+        record = Record("t", 0, 0, 0, TimestampType.CREATE, key, value, tuple(headers))
+        return adapt(parse_filter(text, 0)).matches(record)
+
+    plain = framed(1, b"\x06c42")
+    by_header = [("__key_schema_id", IN_HEADER), ("__value_schema_id", IN_HEADER)]
     with pytest.raises(EvaluationPendingError) as missing:
-        keys(plain)
+        matches("key=c42", plain)
     await missing.value.over()
-    await registry.ready([GUID, SubjectSchemaId(2, "-key"), SubjectSchemaId(2, "-value")])
-    assert [keys(plain), keys(b"\x0e", by_header), keys(b"c42"), keys(None)] == [
-        "c42",
-        '{"id":7}',
-        None,
-        None,
-    ]
-    assert values(b"\x0e", by_header) == {"id": 7}
-    assert reported == []
-    assert (keys(framed(2, b"x")), values(framed(2, b"x"))) == (None, ABSENT)
-    assert reported == [
-        "Some keys could not be decoded and are compared as bytes: schema 2 is not in the registry.",
-        "Some values could not be decoded, so field conditions do not match them: schema 2 is not in the "
-        "registry.",
-    ]
+    await registry.ready([GUID, SubjectSchemaId(2, "t-key"), SubjectSchemaId(2, "t-value")])
+    assert [matches("key=c42", key) for key in (plain, b"c42", None)] == [True, True, False]
+    assert matches("""key='{"id":7}'""", b"\x0e", None, by_header)
+    assert matches(".id == 7", None, b"\x0e", by_header)
+    assert run.view().notes == ()
+    assert not matches("key=c42", framed(2, b"x"))
+    assert not matches(".id == 7", None, framed(2, b"x"))
+    assert run.view().notes == tuple(
+        f"Some {part} could not be decoded and are compared as bytes: schema 2 is not in the registry."
+        for part in ("keys", "values")
+    )
 
 
 async def test_field_filter_matches_a_record_whose_schema_id_is_in_a_header(stub: StubRegistry) -> None:
     stub.add(str(GUID), {"type": "record", "name": "O", "fields": [{"name": "id", "type": "int"}]})
     registry = SchemaRegistry(stub.url)
     await registry.ready([GUID])
-    wanted = parse_filter(".id == 7", 0).with_decoders(ValueJsonDecoder(registry, lambda line: None))
+    run = TailContext(TailSpec("t"), RecordBuffer(1 << 20, None))
+    wanted = make_filter_adapter(registry, run)(parse_filter(".id == 7", 0))
     headers = (("__value_schema_id", IN_HEADER),)
     values = (b"\x0e", b"\x10")
     found = [

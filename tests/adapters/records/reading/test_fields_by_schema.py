@@ -15,13 +15,12 @@ from ktui.adapters.records.filters.parser import parse_filter
 from ktui.adapters.records.reading.context import TailContext
 from ktui.adapters.records.reading.record_buffer import RecordBuffer
 from ktui.adapters.records.reading.scan import ScanJob, scan
-from ktui.adapters.records.reading.start import LiveTail
+from ktui.adapters.records.reading.start import LiveTail, make_filter_adapter
 from ktui.adapters.records.tail_spec import TailSpec
 from tests.adapters.records.decoding.avro_samples import avro, framed
 from tests.adapters.records.decoding.stub_registry import StubRegistry
 from tests.adapters.records.reading.batch_builders import SampleRecord, batch
 from tests.adapters.records.reading.unconnected import Unconnected
-from tests.support.leftovers.filter_decoders import ValueJsonDecoder
 from tests.support.patience import PATIENCE_S
 
 ORDER = {
@@ -66,14 +65,13 @@ async def test_field_filter_matches_schema_encoded_values_and_warns_about_missin
     registry: StubRegistry,
 ) -> None:
     run = TailContext(TailSpec("t"), RecordBuffer(1 << 20, None))
-    by_schema = ValueJsonDecoder(SchemaRegistry(registry.url), run.note)
-    run.spec = TailSpec("t", filter=parse_filter(WANTED, 0).with_decoders(by_schema))
+    by_schema = make_filter_adapter(SchemaRegistry(registry.url), run)
+    run.spec = TailSpec("t", filter=by_schema(parse_filter(WANTED, 0)))
     assert await matching_offsets(run) == [2, 5, 8, 9]
     assert run.view().notes == (
-        "Some values could not be decoded, so field conditions do not match them: schema 8 is not in the "
-        "registry.",
+        "Some values could not be decoded and are compared as bytes: schema 8 is not in the registry.",
     )
-    run.spec = TailSpec("t", filter=parse_filter(f"!({WANTED})", 0).with_decoders(by_schema))
+    run.spec = TailSpec("t", filter=by_schema(parse_filter(f"!({WANTED})", 0)))
     run.receiver.restart(None)
     assert await matching_offsets(run) == [0, 1, 3, 4, 6, 7, 10]
 

@@ -13,6 +13,7 @@ from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.data_formats import DataFormat
 from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.common.schema_file import SchemaFile
+from ktui.adapters.parsing.json_fields import EvaluationPendingError
 from ktui.adapters.records.decoding.command_reader import CommandReader
 from ktui.adapters.records.filters.parser import parse_filter
 from ktui.adapters.records.matching.part_reader import PartReader
@@ -34,7 +35,6 @@ from tests.adapters.records.decoding.avro_samples import avro, framed
 from tests.adapters.records.decoding.stub_registry import StubRegistry
 from tests.adapters.records.reading.batch_builders import SampleRecord, batch
 from tests.adapters.records.reading.scan_helpers import job
-from tests.support.leftovers.filter_decoders import KeyTextReader
 
 
 @pytest.fixture(scope="module")
@@ -185,12 +185,19 @@ async def test_field_filter_warns_about_values_that_are_not_json() -> None:
     assert messages == [NO_REGISTRY]
 
 
-def test_key_filter_gives_up_on_schema_decoding_after_many_failed_lookups() -> None:
-    requested: list[bytes | None] = []
-    keys = KeyTextReader(lambda key, headers: requested.append(key))
-    for number in range(1_000):
-        keys((number + 1 << 24).to_bytes(8, "big"))
-    assert len(requested) == 21
+async def test_key_filter_gives_up_on_schema_decoding_after_many_failed_lookups() -> None:
+    with StubRegistry() as stub:
+        run = TailContext(TailSpec("t"), RecordBuffer(1 << 20, None))
+        adapt = make_filter_adapter(registry_for(ConnectionConfig(schema_registry=stub.url)), run)
+        wanted, lookups = adapt(parse_filter("key=c42", 0)), 0
+        for number in range(1_000):
+            key = (number + 1 << 24).to_bytes(8, "big")
+            try:
+                assert not wanted.matches(Record("t", 0, number, 0, TimestampType.CREATE, key, None))
+            except EvaluationPendingError as pending:
+                lookups += 1
+                await pending.over()
+    assert lookups == 20
 
 
 def test_schema_encoded_keys_are_detected_in_a_batch_by_the_key_schema_id_header() -> None:

@@ -12,12 +12,11 @@ from ktui.adapters.records.reading.count_back import adjust_starts_for_gaps
 from ktui.adapters.records.reading.partition_cursor import PartitionCursor
 from ktui.adapters.records.reading.record_buffer import RecordBuffer
 from ktui.adapters.records.reading.start import create_topic_lookup
-from ktui.adapters.records.tail_snapshot import StopReason
+from ktui.adapters.records.tail_snapshot import PartitionPosition, StopReason, TailCounts, TailSnapshot
 from ktui.adapters.records.tail_spec import TailSpec
 from ktui.adapters.records.tail_start import LastRecords, Since
+from tests.adapters.records.reading.start_offsets import look_up_starts
 from tests.support.clusters.log_cluster import LogCluster
-from tests.support.leftovers.readers import completion_message
-from tests.support.leftovers.records import assign_start_offsets
 
 
 class OldTopic:
@@ -33,7 +32,7 @@ class OldTopic:
 async def test_tail_from_a_start_time_fails_if_records_have_no_timestamps() -> None:
     run = TailContext(TailSpec("old", start=Since(1)), RecordBuffer(1 << 20, None))
     run.cursors[0] = PartitionCursor(0, leader=1)
-    await assign_start_offsets(run, OldTopic())  # type: ignore[arg-type]
+    await look_up_starts(run, LogCluster().pool, OldTopic())  # type: ignore[arg-type]
     assert run.stopped is StopReason.FAILED
     assert run.sentence is not None
     assert run.sentence.startswith("The records in old have no timestamps")
@@ -43,7 +42,7 @@ async def positioned_at(at_ms: int, cluster: LogCluster) -> TailContext:
     run = TailContext(TailSpec("t", start=Since(at_ms)), RecordBuffer(1 << 20, None))
     run.topic_id = cluster.topic_ids["t"]
     run.cursors = {index: PartitionCursor(index, leader=1) for index in range(len(cluster.topics["t"]))}
-    await assign_start_offsets(run, create_topic_lookup(cluster.pool, cluster, "t"))
+    await look_up_starts(run, cluster.pool, create_topic_lookup(cluster.pool, cluster, "t"))
     return run
 
 
@@ -93,11 +92,18 @@ async def test_start_offset_for_the_last_n_records_moves_back_to_allow_for_trans
         log.end_transaction(commit=True)
     run = TailContext(TailSpec("t", start=LastRecords(count)), RecordBuffer(1 << 20, None))
     run.topic_id, run.cursors[0] = cluster.topic_ids["t"], PartitionCursor(0, leader=1)
-    await assign_start_offsets(run, create_topic_lookup(cluster.pool, cluster, "t"))
+    await look_up_starts(run, cluster.pool, create_topic_lookup(cluster.pool, cluster, "t"))
     await adjust_starts_for_gaps(run, cluster.pool)
     assert run.cursors[0].position == first
 
 
-def test_tail_completion_message_reports_unreadable_batches() -> None:
-    assert completion_message(0) == "All records were read."
-    assert completion_message(2) == "Reached the end, but 2 batches could not be read."
+@pytest.mark.parametrize(
+    ("damaged", "conclusion"),
+    [(0, "All records were read."), (2, "Reached the end, but 2 batches could not be read.")],
+)
+def test_tail_conclusion_reports_unreadable_batches(damaged: int, conclusion: str) -> None:
+    places = [PartitionPosition(0, 0, 0, 0, True)]
+    tail = TailSnapshot(
+        TailSpec(""), counts=TailCounts(damaged=damaged), places=places, stopped=StopReason.END
+    )
+    assert tail.account.conclusion == conclusion

@@ -9,21 +9,20 @@ from ktui.adapters.common.secret import Secret
 from ktui.adapters.zookeeper.connection import zk_sasl
 from ktui.adapters.zookeeper.connection.zk_config import NO_ZK_CONFIG, ZkTls, read_zk_config
 from ktui.adapters.zookeeper.connection.zk_sasl import ZkSasl
-from tests.support.leftovers.zookeeper import parse_zk_config
+from tests.support.zk_config_files import read_zk_text
 
 PKCS12 = Path(__file__).parents[3] / "support" / "certificates" / "client.p12"
 
 
 def test_zookeeper_config_parser_ignores_properties_that_do_not_apply() -> None:
-    assert parse_zk_config("# a comment\nzookeeper.connect=zk1:2181\n", "f") == NO_ZK_CONFIG
+    assert read_zk_text("# a comment\nzookeeper.connect=zk1:2181\n") == NO_ZK_CONFIG
     assert (
-        parse_zk_config("zookeeper.ssl.client.enable=false\nzookeeper.ssl.keystore.location=/k.jks", "f").tls
-        is None
+        read_zk_text("zookeeper.ssl.client.enable=false\nzookeeper.ssl.keystore.location=/k.jks").tls is None
     )
 
 
 def test_zookeeper_digest_credentials_and_session_timeout_are_parsed() -> None:
-    config = parse_zk_config("zookeeper.auth=digest:ann:s3:cret\nzookeeper.session.timeout.ms=18000", "f")
+    config = read_zk_text("zookeeper.auth=digest:ann:s3:cret\nzookeeper.session.timeout.ms=18000")
     assert config.digest == Secret("ann:s3:cret")
     assert config.session_timeout_s == 18
     assert "s3" not in repr(config)
@@ -32,8 +31,8 @@ def test_zookeeper_digest_credentials_and_session_timeout_are_parsed() -> None:
 def test_zookeeper_tls_can_be_configured_with_kafka_style_or_native_property_names() -> None:
     kafka = "zookeeper.ssl.client.enable=true\nzookeeper.ssl.endpoint.identification.algorithm=\n"
     own = "client.secure=true\nssl.hostnameVerification=false\n"
-    assert parse_zk_config(kafka, "f").tls == parse_zk_config(own, "f").tls == ZkTls(checks_host_name=False)
-    assert parse_zk_config("zookeeper.ssl.client.enable=true", "f").tls == ZkTls()
+    assert read_zk_text(kafka).tls == read_zk_text(own).tls == ZkTls(checks_host_name=False)
+    assert read_zk_text("zookeeper.ssl.client.enable=true").tls == ZkTls()
 
 
 @pytest.mark.parametrize(
@@ -72,15 +71,13 @@ def test_zookeeper_tls_can_be_configured_with_kafka_style_or_native_property_nam
 )
 def test_invalid_zookeeper_config_is_rejected_with_a_one_line_explanation(text: str, message: str) -> None:
     with pytest.raises(ConfigError, match=message) as caught:
-        parse_zk_config(text, "zk.properties")
+        read_zk_text(text)
     assert "\n" not in str(caught.value)
 
 
 def test_zookeeper_keystore_password_keeps_trailing_spaces_when_read_from_a_file(tmp_path: Path) -> None:
     (tmp_path / "pw").write_bytes("hunter2 \r\n".encode("utf-8-sig"))
-    tls = parse_zk_config(
-        f"zookeeper.ssl.client.enable=true\nssl.keyStore.passwordPath={tmp_path / 'pw'}", "f"
-    ).tls
+    tls = read_zk_text(f"zookeeper.ssl.client.enable=true\nssl.keyStore.passwordPath={tmp_path / 'pw'}").tls
     assert tls is not None
     assert tls.key_password == Secret("hunter2 ")
 
@@ -91,16 +88,14 @@ JAAS = 'org.apache.zookeeper.server.auth.DigestLoginModule required username="op
 def test_zookeeper_sasl_is_configured_inline_or_from_a_jaas_file_section(tmp_path: Path) -> None:
     file = tmp_path / "jaas.conf"
     file.write_text(f"Server {{ other required; }};\nClient {{\n  {JAAS}\n}};\nMine {{ {JAAS} }};\n")
-    inline = parse_zk_config(f"zookeeper.sasl.jaas.config={JAAS}", "f").sasl
-    by_file = parse_zk_config(f"java.security.auth.login.config={file}", "f").sasl
+    inline = read_zk_text(f"zookeeper.sasl.jaas.config={JAAS}").sasl
+    by_file = read_zk_text(f"java.security.auth.login.config={file}").sasl
     assert inline == by_file == ZkSasl("ops", Secret("p}w;"))
     named = f"java.security.auth.login.config={file}\nzookeeper.sasl.clientconfig="
-    assert parse_zk_config(f"{named}Mine", "f").sasl == inline
+    assert read_zk_text(f"{named}Mine").sasl == inline
     with pytest.raises(ConfigError, match="has no section Nobody"):
-        parse_zk_config(f"{named}Nobody", "f")
-    assert (
-        parse_zk_config(f"zookeeper.sasl.client=false\nzookeeper.sasl.jaas.config={JAAS}", "f").sasl is None
-    )
+        read_zk_text(f"{named}Nobody")
+    assert read_zk_text(f"zookeeper.sasl.client=false\nzookeeper.sasl.jaas.config={JAAS}").sasl is None
     assert "p}w" not in repr(inline)
 
 
@@ -109,7 +104,7 @@ def test_zookeeper_config_error_says_what_to_install_if_the_sasl_library_is_miss
 ) -> None:
     monkeypatch.setattr(zk_sasl, "find_spec", lambda name: None)
     with pytest.raises(ConfigError, match=r"zookeeper-sasl extra"):
-        parse_zk_config(f"zookeeper.sasl.jaas.config={JAAS}", "f")
+        read_zk_text(f"zookeeper.sasl.jaas.config={JAAS}")
 
 
 def test_reading_the_zookeeper_config_file_raises_a_config_error_if_the_file_is_missing(

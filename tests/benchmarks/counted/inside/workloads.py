@@ -13,10 +13,10 @@ def metadata_log(topics):
     from ktui.adapters.cluster.model import Mode
     from ktui.adapters.cluster.topics import TopicSettings
     from ktui.adapters.live.reducer import TimelineReducer
+    from ktui.adapters.metadata_log.decoding.reader import iter_log_batches
     from ktui.adapters.metadata_log.image import MetadataImage
     from ktui.adapters.timeline.kinds import EventKind
     from tests.support.clusters.log_storm import LogStorm
-    from tests.support.leftovers.metadata_batches import iter_log_batches
 
     log, stamp = LogStorm(topics, 20), Stamp(SourceName.METADATA_LOG, 1.0)
     state, storm, changes = b"".join(log.state()), b"".join(log.storm()), log.changes
@@ -54,8 +54,8 @@ def metrics_response(groups):
     """Build and compress the metrics of groups that each consume a topic of 20 partitions."""
     from ktui.adapters.groups.log_offsets import LeaderRanges
     from ktui.adapters.live.state_publisher import ClusterState
+    from ktui.adapters.metrics.exporter import _build_page
     from ktui.adapters.metrics.text import compress_page
-    from tests.support.leftovers.metrics import build_metrics_page
     from tests.tui.builders import large
     from tests.tui.group_builders import detail, listed, part, view
 
@@ -71,7 +71,7 @@ def metrics_response(groups):
     state = ClusterState(snapshot, groups=view(*map(listed, details), details=details))
     ranges = LeaderRanges(ends, dict.fromkeys(ends, 0))
     yield
-    page = build_metrics_page(state, ranges, 0.0, each_partition=True)
+    page = _build_page(state, ranges, 0.0, set())
     compressed = compress_page(page, "large")
     yield
     assert compressed

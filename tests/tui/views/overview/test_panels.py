@@ -21,7 +21,7 @@ from ktui.adapters.problems.model import (
     SuggestedAction,
 )
 from ktui.adapters.problems.tracker import ProblemsSnapshot, ProblemTracker
-from ktui.adapters.rates.busiest import BusyTopic, busiest_topics, unmeasured_topics
+from ktui.adapters.rates.busiest import busiest_topics, unmeasured_topics
 from ktui.adapters.rates.change_rule import TrafficChange
 from ktui.adapters.rates.keys import CLUSTER
 from ktui.adapters.rates.snapshot import RatesSnapshot
@@ -36,15 +36,15 @@ from ktui.tui.views.overview.facts import OverviewFacts
 from ktui.tui.views.overview.group_panel import MAX_POLLED_GROUPS, group_panel, groups_to_poll
 from ktui.tui.views.overview.health_panel import health_panel
 from ktui.tui.views.overview.layout import lay_out_panels
-from ktui.tui.views.overview.traffic import chart_panel, message_rate_history
+from ktui.tui.views.overview.topic_lists import topic_lists
+from ktui.tui.views.overview.topic_panels import busiest_panel
+from ktui.tui.views.overview.traffic import chart_panel, largest_topics_panel, message_rate_history
 from ktui.tui.views.overview.view import find_largest_topics
 from ktui.widgets.panels.panel import Panel, PlacedPanel, inner_width, top_border
 from ktui.widgets.text.cells import Tone, plain
 from ktui.widgets.text.fitting import cell_width
 from tests.adapters.rates import samples
 from tests.adapters.timeline import scripted_cluster
-from tests.support.leftovers.overview_helpers import surge_label
-from tests.support.leftovers.views import busiest_topics_panel
 from tests.support.naming import changelog
 from tests.tui.builders import (
     GIB,
@@ -64,6 +64,13 @@ from tests.tui.rate_builders import busy, rates
 
 UTC = TimeFormatter(is_utc=True)
 SIZES = (Size(60, 12), Size(80, 20), Size(120, 36), Size(160, 41), Size(240, 56))
+
+
+def busiest_topics_panel(shown: OverviewFacts, width: int, rows: int) -> Panel:
+    """Build one panel of the changed and then the busiest topics that fit."""
+    lists = topic_lists(shown)
+    changed, busiest = lists.fitted(rows, 0)
+    return busiest_panel(shown, lists, (*changed, *busiest), width)
 
 
 def facts(snapshot: ClusterSnapshot, **fields: object) -> OverviewFacts:
@@ -379,15 +386,11 @@ def test_overview_shows_the_message_rate_and_the_busiest_topics() -> None:
     assert plain(chart.notes) == "1.7 MB/s est."
     assert len(chart.rows) == 6
     assert [line.split()[0] for line in lines(busiest_topics_panel(made, 70, 6))] == ["payments", "orders"]
-    grown = BusyTopic("payments", 540.0, 21.4)
-    assert surge_label(grown) == "×25"
-    assert surge_label(grown._replace(before=400.0)) == surge_label(grown._replace(before=None)) == ""
-    assert surge_label(grown._replace(before=0.0)) == "new"
     assert lines(chart_panel(facts(small()), 70, 6)) == ["no data yet"]
     unanswered = facts(replace(small(), sizes=DiskSizes()), rates=RatesSnapshot(revision=1))
     assert (
         lines(chart_panel(unanswered, 70, 6))
-        == lines(busiest_topics_panel(unanswered, 70, 6))
+        == lines(largest_topics_panel(unanswered, 70, 6))
         == ["no data yet"]
     )
 
@@ -580,11 +583,6 @@ def test_health_panel_names_an_offline_topic_whose_name_is_too_long_for_the_line
     offline = health_panel(facts(cluster), 78).rows[0].line
     assert "hourly.v1-0" in plain(offline)
     assert cell_width(offline) <= 78
-
-
-def test_a_handful_of_records_is_not_a_surge() -> None:
-    assert surge_label(BusyTopic("audit", 0.2, 0.07)) == surge_label(BusyTopic("audit", 0.2, 0.0)) == ""
-    assert surge_label(BusyTopic("audit", 3.0, 0.1)) == "×30"
 
 
 def test_health_panel_does_not_say_that_a_hung_broker_left() -> None:

@@ -10,8 +10,8 @@ from ktui.adapters.changes.plan import ChangeOutcome, ChangePlan, OutcomeState, 
 from ktui.adapters.changes.topic_spec import DeleteTopic
 from ktui.adapters.changes.topics.definition import TopicDefinition
 from ktui.tui.dialogs.change_plan import outcome_lines, plan_lines
+from ktui.tui.views.topics.delete_topic import _iter_deletion_lines
 from ktui.widgets.text.cells import plain
-from tests.support.leftovers.views import deletion_lines
 from tests.tui.builders import small
 
 NOW = 1_000_000.0
@@ -22,7 +22,7 @@ def texts(lines: Any) -> list[str]:
 
 
 def card(made: ChangePlan, per_s: float | None = None, environment: str | None = None) -> list[str]:
-    return texts(deletion_lines(made, "prod-eu", environment, per_s=per_s, now=NOW))
+    return texts(tuple(_iter_deletion_lines(made, "prod-eu", environment, per_s, NOW)))
 
 
 def plan(**fields: Any) -> ChangePlan:
