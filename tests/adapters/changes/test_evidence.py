@@ -33,7 +33,7 @@ async def outcome_after(lost: str | None, *reported: int | None) -> ChangeOutcom
     context = ApplyContext(FakeAdmin(), patience, 1.0, lambda progress: None)
     is_seen = await context.wait_for_proof(Proof(5, read))
     return evaluate_evidence(
-        ChangeEvidence(lost, is_seen, done="It is 5.", unknown="Is it?", unseen="Not yet.")
+        ChangeEvidence(lost, is_seen, done="It is 5.", unknown="Is it?", unconfirmed="Not yet.")
     )
 
 
@@ -56,7 +56,7 @@ async def test_change_stays_unconfirmed_if_reading_it_back_fails_or_returns_anot
 @pytest.mark.parametrize("is_seen", [True, False])
 def test_partly_applied_change_is_reported_as_incomplete(is_seen: bool) -> None:
     evidence = ChangeEvidence(
-        None, is_seen, pending=OutcomeState.QUEUED, is_whole=False, notes=("One was refused.",)
+        None, is_seen, pending=OutcomeState.QUEUED, is_complete=False, notes=("One was refused.",)
     )
     outcome = evaluate_evidence(evidence)
     assert (outcome.state, outcome.notes) == (OutcomeState.INCOMPLETE, ("One was refused.",))
