@@ -4,19 +4,30 @@ from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Collection, Iterator, Mapping, Sequence
 from contextlib import contextmanager
-from typing import Literal, TypeVar
+from typing import Literal, Protocol, TypeVar
 
-from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.connections.gate.gate import RequestGate
+from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import AuthorizationError, RequestError
 
 T = TypeVar("T")
 ResourceType = Literal["cluster", "topic", "group", "transactional ID"]
 
 
+class _GatedLink(Protocol):
+    """The part of `Link` that says where denials are remembered, and for which listener."""
+
+    @property
+    def gate(self) -> RequestGate: ...
+
+    @property
+    def controller_address(self) -> Address | None: ...
+
+
 class Denials:
     """The resources of one request, split into the `remembered` denials and the names `to_request`."""
 
-    def __init__(self, link: Link, api: int, kind: ResourceType, names: Collection[str]) -> None:
+    def __init__(self, link: _GatedLink, api: int, kind: ResourceType, names: Collection[str]) -> None:
         self._memory = link.gate.denials
         # All brokers share their ACLs, but a controller's listener may see another principal.
         self._request = link.controller_address, api, kind
@@ -39,7 +50,9 @@ class Denials:
 
 
 @contextmanager
-def unless_denied(link: Link, api: int, kind: ResourceType = "cluster", name: str = "") -> Iterator[None]:
+def unless_denied(
+    link: _GatedLink, api: int, kind: ResourceType = "cluster", name: str = ""
+) -> Iterator[None]:
     """Raise a resource's remembered AuthorizationError instead of running the block, or remember the block's."""
     denials = Denials(link, api, kind, [name])
     if denials.remembered:
@@ -53,7 +66,7 @@ def unless_denied(link: Link, api: int, kind: ResourceType = "cluster", name: st
 
 
 async def skipping_denied(
-    link: Link,
+    link: _GatedLink,
     api: int,
     kind: ResourceType,
     names: Collection[str],
