@@ -14,7 +14,7 @@ from ktui.adapters.client.confirmation.model import NO_SUCH_TOPIC as NO_SUCH_TOP
 from ktui.adapters.client.confirmation.model import Confirmation
 from ktui.adapters.client.confirmation.topics import describe_all, topic_or_none
 from ktui.adapters.client.connections.codec import ApiKey
-from ktui.adapters.client.connections.gate.gate import RequestGate, gate_of
+from ktui.adapters.client.connections.gate.gate import RequestGate
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.connections.link_pool import LinkPool as LinkPool
@@ -131,7 +131,7 @@ class KafkaClient:
     @property
     def gate(self) -> RequestGate:
         """The gate that all clients of this pool share."""
-        return gate_of(self._pool)
+        return self._pool.gate
 
     @property
     def pipelines_reads(self) -> bool:
