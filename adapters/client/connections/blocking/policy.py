@@ -135,9 +135,10 @@ class BlockingPolicy:
 
     def explain(self) -> str:
         reach = self.reach()
-        if (outage := self.outage()) is not None:
-            return self._explain_outage(outage)
+        outage = self.outage()
         if self.role is not Role.CONSOLE or self.is_exempt:
+            if outage is not None:
+                return self._explain_outage(outage)
             if reach is Reach.DOUBTFUL:
                 return (
                     f"ZooKeeper seems down, and the request would block a broker thread. {how_to_end_wait()}"
@@ -155,6 +156,8 @@ class BlockingPolicy:
             return "press r to refresh"
         if reach is Reach.DOWN:
             return "ZooKeeper is down or unreachable"
+        if outage is not None:
+            return "if ZooKeeper is up, use :retry-zookeeper"
         return "if ZooKeeper is up, press ctrl+g to ask a broker"
 
     def _explain_outage(self, outage: Outage) -> str:
@@ -164,6 +167,4 @@ class BlockingPolicy:
             advice = "If you know that ZooKeeper is up, use :retry-zookeeper"
         else:
             advice = how_to_end_wait()
-        if self.role is Role.CONSOLE and not self.is_exempt:
-            return "ZooKeeper is down or unreachable" + ("" if outage.has_no_quorum else f". {advice}")
         return f"{outage.reason}, and the request would block a broker thread. {advice}"
