@@ -57,7 +57,7 @@ async def test_broker_config_form_can_set_the_cluster_wide_default(stage: Stage)
         assert "all brokers" in ui.text
         await ui.press("ctrl+s")
         await ui.until(lambda: "log.retention.ms   no cluster-wide default → 9" in ui.text)
-        await ui.type("yes")
+        await ui.type("all brokers")
         await ui.press("enter")
         await ui.until(lambda: "Changed all brokers: log.retention.ms=9." in ui.text)
         assert stage.little.brokers == {"": {"log.retention.ms": "9"}, "1": {"log.retention.ms": "7"}}
