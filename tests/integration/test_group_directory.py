@@ -6,6 +6,7 @@ import asyncio
 import json
 import subprocess
 from collections.abc import Callable
+from contextlib import suppress
 from functools import partial
 from typing import Final
 
@@ -68,12 +69,12 @@ async def test_listing_without_a_gap_never_omits_a_group_during_a_restart(secure
     try:
         async with asyncio.timeout(2 * SERVER_PATIENCE_S):
             while True:
-                try:
-                    brokers = [broker.id for broker in (await client.metadata()).brokers]
-                except AdapterError:
-                    brokers = []
-                if brokers and not (listed := await GroupDirectory(client, brokers).read()).gaps:
-                    break
+                # Until it knows any topic, a sole broker in ZooKeeper mode looks exactly like a new cluster.
+                with suppress(AdapterError):
+                    if await client.describe_topic("wide") is not None:
+                        listed = await GroupDirectory(client, [1]).read()
+                        if not listed.gaps:
+                            break
                 await asyncio.sleep(0.01)
     finally:
         await restart
