@@ -5,7 +5,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Awaitable, Callable, Mapping, Sequence
 from typing import Protocol
 
 from ktui.adapters.changes.change import SubjectKind
@@ -116,8 +116,17 @@ class AdminClient(Protocol):
     async def create(self, spec: CreateTopic, *, validate_only: bool, timeout_s: float) -> ChangeResult:
         """Send CreateTopics to the controller. On NOT_CONTROLLER, look up the controller again and retry."""
 
-    async def delete(self, spec: DeleteTopic, *, timeout_s: float) -> ChangeResult:
-        """Delete a topic by ID if the spec has one, and otherwise by name."""
+    async def delete(
+        self,
+        spec: DeleteTopic,
+        *,
+        timeout_s: float,
+        before_retry: Callable[[], Awaitable[None]] | None = None,
+    ) -> ChangeResult:
+        """Delete a topic by ID if the spec has one, and otherwise by name.
+
+        Waiting for a new controller can take seconds, so `before_retry` can raise AdapterError to keep the topic.
+        """
 
     async def writer(self, topic: TopicDescription) -> TopicWriter:
         """Create a record writer for the topic. It sends nothing until it is started."""

@@ -113,14 +113,11 @@ async def back_up_first(context: ApplyContext, changes: Sequence[DeleteTopic]) -
     await gather_all(_check_unchanged(context, change, backup) for change, backup in backups)
     for change, backup in backups:
         context.quota.last_checks[change.name] = partial(_check_unchanged, context, change, backup)
-    return tuple(
-        note
-        for backup in final
-        for note in (
-            f"Backed up {counted(sum(backup.trailer.records), 'record')} to {backup.path}",
-            *backup_warnings(backup.header, backup.trailer),
-        )
-    )
+    records = counted(sum(sum(backup.trailer.records) for backup in final), "record")
+    # One line for each of many backups would push the outcome off the screen.
+    where = final[0].path if len(final) == 1 else f"{len(final)} files in {final[0].path.parent}"
+    warnings = (text for backup in final for text in backup_warnings(backup.header, backup.trailer))
+    return (f"Backed up {records} to {where}", *dict.fromkeys(warnings))
 
 
 async def _take_backup(

@@ -41,9 +41,11 @@ def combine_deletions(
         for evidence in sent
         for message in (evidence.sentences[1:] if evidence.is_confirmed else evidence.sentences)
     ]
-    # A RequestError already names its resource.
+    # These errors already name their resource.
     notes += [
-        str(error) if isinstance(error, RequestError) else f"{name} was not deleted: {error}"
+        str(error)
+        if isinstance(error, RequestError) or str(error).startswith(f"{name} was not")
+        else f"{name} was not deleted: {error}"
         for name, error in failed.items()
     ]
     text = f"Deleted {done} {noun}." if done == count else f"Deleted {done} of {count} {noun}."

@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Awaitable, Callable, Collection, Mapping, Sequence
 from functools import partial
+from itertools import count
 from typing import Final, TypeVar
 
 from ktui.adapters.changes.admin import ClusterInfo, TopicDefaults, TopicWriter
@@ -218,10 +219,19 @@ class BrokerAdmin:
 
         return await self.client.on_controller(send, timeout_s)
 
-    async def delete(self, spec: DeleteTopic, *, timeout_s: float) -> ChangeResult:
+    async def delete(
+        self,
+        spec: DeleteTopic,
+        *,
+        timeout_s: float,
+        before_retry: Callable[[], Awaitable[None]] | None = None,
+    ) -> ChangeResult:
         """Send DeleteTopics to the controller and return the topic's result."""
+        attempts = count()
 
         async def send(link: Link) -> ChangeResult:
+            if next(attempts) and before_retry is not None:
+                await before_retry()
             results = await delete_topics(
                 link, [TopicToDelete(spec.name, spec.topic_id)], timeout_s=timeout_s * SERVER_TIMEOUT_FRACTION
             )

@@ -1,4 +1,7 @@
-"""Waits for the controller mutation quota and resends what Kafka has throttled, which it has not applied."""
+"""Sends a change's requests in turn, waits for the controller mutation quota, and resends what Kafka has throttled.
+
+Any wait outdates the checks that allowed a request, so they are repeated just before it leaves.
+"""
 
 from __future__ import annotations
 
@@ -35,22 +38,30 @@ class QuotaWait:
         """By topic, the check that an operation made just before sending, which a wait outdates too."""
         self._turn = asyncio.Lock()
         self._cancelled = asyncio.Event()
-        self._has_waited = self._has_sent = self._is_stalled = False
+        self._has_waited = self._has_sent = False
+        self.is_stalled = False
+        """Whether a request has timed out, so that the later ones are likely to as well."""
+        self._unreachable: AdapterError | None = None
 
-    async def send(self, topic: str, request: Callable[[], Awaitable[ChangeResult]]) -> ChangeResult:
-        """Return the request's result, which is still throttled if the wait was too long or was cancelled."""
-        # One at a time, so that no request waits unchecked on a connection that another one has muted.
+    async def send(
+        self, topic: str, request: Callable[[], Awaitable[ChangeResult]], *, is_queued: bool = False
+    ) -> ChangeResult:
+        """Return the request's result, which is still throttled if the wait was too long or was cancelled.
+
+        A request `is_queued` if the checks or requests of other topics come between its own checks and its turn.
+        """
+        # One at a time, so that no request waits unchecked on a connection behind another one.
         async with self._turn:
-            if not self._is_stalled or self._has_waited:
-                return await self._send_in_turn(topic, request)
-        return await request()  # Otherwise, the timeouts of all topics would add up.
+            if is_queued and not self._has_waited:
+                await self.check_again(topic)
+            return await self._send_in_turn(topic, request)
 
     async def _send_in_turn(self, topic: str, request: Callable[[], Awaitable[ChangeResult]]) -> ChangeResult:
         now = asyncio.get_running_loop().time
         deadline = now() + self._limit_s
         while True:
             if self._has_waited and not self._cancelled.is_set():
-                await self._check_again(topic)
+                await self.check_again(topic)
             if self._cancelled.is_set():
                 return ChangeResult(ErrorCode.THROTTLING_QUOTA_EXCEEDED)
             if self._has_waited:
@@ -61,7 +72,10 @@ class QuotaWait:
                 return result
             await self._wait(topic, wait_s)
 
-    async def _check_again(self, topic: str) -> None:
+    async def check_again(self, topic: str) -> None:
+        """Raise AdapterError if the topic's request must no longer be sent."""
+        if self._unreachable is not None:  # Otherwise, the timeouts of all topics would add up.
+            raise self._unreachable
         try:
             if self._recheck is not None:
                 await self._recheck(topic)
@@ -69,7 +83,11 @@ class QuotaWait:
                 await check()
         except (ConnectionLostError, ProtocolError) as error:
             # The caller would take these errors for a lost response to the change, which was never applied.
-            raise NoResponseError(f"the checks after the wait for the quota failed: {error}") from error
+            raise NoResponseError(f"the checks before its request failed: {error}") from error
+        except NoResponseError as error:
+            if self.is_stalled:
+                self._unreachable = error
+            raise
 
     async def _attempt(self, request: Callable[[], Awaitable[ChangeResult]]) -> ChangeResult:
         token = LONGEST_MUTED_WAIT_S.set(_SHORTEST_WAIT_S)
@@ -78,12 +96,12 @@ class QuotaWait:
         except MutedError as error:
             return ChangeResult(error.code, throttled_s=error.left_s)
         except AdapterError:
-            self._has_sent = self._is_stalled = True
+            self._has_sent = self.is_stalled = True
             raise
         finally:
             LONGEST_MUTED_WAIT_S.reset(token)
         self._has_sent |= result.code != ErrorCode.THROTTLING_QUOTA_EXCEEDED
-        self._is_stalled |= result.code == ErrorCode.REQUEST_TIMED_OUT
+        self.is_stalled |= result.code == ErrorCode.REQUEST_TIMED_OUT
         return result
 
     async def _wait(self, topic: str, wait_s: float) -> None:

@@ -62,6 +62,8 @@ _REMEMBERED_S: Final = 600
 _REASSIGNMENTS_TIMEOUT_S: Final = 5.0
 _Ranges = dict[int, OffsetRange]
 
+_STALLED_TIMEOUT_S: Final = 3.0
+
 
 class DeleteTopicOperation(Operation[DeleteTopic]):
     """The operation that saves a topic's definition, deletes the topic and waits until it is gone."""
@@ -306,17 +308,25 @@ def topic_definition(topic: TopicDescription, overrides: Mapping[str, str] | Non
 
 
 async def send_deletion(
-    context: ApplyContext, change: DeleteTopic, definition: TopicDefinition
+    context: ApplyContext, change: DeleteTopic, definition: TopicDefinition, *, is_queued: bool = False
 ) -> ChangeEvidence:
     """Send DeleteTopics for one topic, wait for it to disappear and return the evidence.
 
     Raises RequestError if the cluster rejects the request.
     """
-    send = partial(context.admin.delete, change, timeout_s=context.timeout_s)
+
+    async def send() -> ChangeResult:
+        # With ZooKeeper and a dead replica, every deletion times out although it is accepted.
+        timeout_s = (
+            min(context.timeout_s, _STALLED_TIMEOUT_S) if context.quota.is_stalled else context.timeout_s
+        )
+        before_retry = partial(context.quota.check_again, change.name)
+        return await context.admin.delete(change, timeout_s=timeout_s, before_retry=before_retry)
+
     # A deletion's backup has a stricter check. Without one, the topic must still be the same, and undisputed.
     still_same = partial(topic_to_delete, context.admin, change, is_thorough=False)
     context.quota.last_checks.setdefault(change.name, still_same)
-    result, lost = await context.await_result(context.quota.send(change.name, send))
+    result, lost = await context.await_result(context.quota.send(change.name, send, is_queued=is_queued))
     if result is not None and result.code:
         raise await _request_error(context.admin, change, result)
     if lost is None:

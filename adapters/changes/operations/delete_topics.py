@@ -1,7 +1,7 @@
 """Deletes several topics at once.
 
-Each topic is listed in the plan, has its definition saved and is deleted by ID. Either all requests are sent or
-none is.
+Each topic is listed in the plan, has its definition saved and is deleted by ID. Nothing is sent unless all topics pass
+their checks. Each is checked again just before its own request, and is kept if it fails then.
 """
 
 from __future__ import annotations
@@ -49,7 +49,7 @@ class DeleteTopics(Change):
 
 
 class DeleteTopicsOperation(Operation[DeleteTopics]):
-    """The operation that deletes several topics concurrently, with one request per topic."""
+    """The operation that deletes several topics, with one request per topic."""
 
     name = "delete-topics"
     change = DeleteTopics
@@ -146,7 +146,7 @@ class DeleteTopicsOperation(Operation[DeleteTopics]):
         notes = await take_planned_backups(context, change.topics)
         context.report_sent(plan)
         deletions = {
-            topic.name: send_deletion(context, topic, definition)
+            topic.name: send_deletion(context, topic, definition, is_queued=True)
             for topic, definition in zip(change.topics, plan.definitions, strict=True)
         }
         evidence = combine_deletions(await gather_deletions(deletions), "topics", pending=OutcomeState.QUEUED)

@@ -172,7 +172,7 @@ class FakeAdmin:
             else replace(self.answer, topic_id=FIRST_ID)
         )
 
-    async def delete(self, spec: DeleteTopic, *, timeout_s: float) -> ChangeResult:
+    async def delete(self, spec: DeleteTopic, *, timeout_s: float, before_retry=None) -> ChangeResult:
         self.sent.append(spec)
         if self.on_change is not None:
             self.on_change()

@@ -174,6 +174,24 @@ def test_topic_is_kept_if_every_address_leads_to_one_stale_broker(tmp_path, monk
     run_virtual(delete(), monkeypatch)
 
 
+def test_addresses_of_a_later_topic_are_checked_too(tmp_path, monkeypatch):
+    class FirstOnOneBroker(Forwarded):
+        def _describe(self, name):
+            topic = super()._describe(name)
+            alone = {"replica_nodes": (1,), "isr_nodes": (1,)} if name == "first" else {}
+            return {**topic, "partitions": [row | alone for row in topic.get("partitions", ())]}
+
+    async def delete() -> None:
+        async with FirstOnOneBroker().connected() as cluster:
+            for name in ("first", "second"):
+                cluster.create(name, 1)[0].append([(b"key", b"value")])
+            cluster.routes = {3: 2}
+            assert "broker 3's address leads to broker 2" in await cluster.delete(tmp_path, "first", "second")
+            assert "second" in cluster.topics
+
+    run_virtual(delete(), monkeypatch)
+
+
 @pytest.mark.parametrize("probe_fault", [None, "slow", "denied"])
 def test_correct_addresses_are_checked_once_and_allow_the_deletion(
     tmp_path, monkeypatch, probe_fault

@@ -46,6 +46,8 @@ class AdminCluster(LogCluster):
         """For each entry, the connection breaks once after a request with this API key was served."""
         self.frozen: dict[int, AdminCluster] = {}
         """The outdated state of each broker that is cut off from the others."""
+        self.deletion_errors: list[int] = []
+        """The error codes with which the next DeleteTopics requests are rejected. With 0, a request is served."""
         self._producer_ids = count(100)
         self._base_offsets: dict[tuple[object, ...], int] = {}
 
@@ -56,9 +58,6 @@ class AdminCluster(LogCluster):
         for index, log in enumerate(logs):
             log.leader = self.brokers[index % len(self.brokers)]
         return logs
-
-    throttled_deletions = 0
-    """The number of DeleteTopics requests that the mutation quota will still reject."""
 
     def freeze(self, broker: int) -> None:
         """Make a broker serve the current metadata, logs and groups from now on.
@@ -119,9 +118,7 @@ class AdminCluster(LogCluster):
     def _delete_topics(self, broker: int, request: Any) -> Values:
         (topic,) = request.topics
         name = topic.name or {UUID(bytes=id): name for name, id in self.topic_ids.items()}.get(topic.topic_id)
-        if self.throttled_deletions:
-            self.throttled_deletions -= 1
-            code = ErrorCode.THROTTLING_QUOTA_EXCEEDED
+        if self.deletion_errors and (code := self.deletion_errors.pop(0)):
             return {"responses": [{"name": name, "topic_id": topic.topic_id, "error_code": code}]}
         code = 0 if self.topics.pop(name, None) else ErrorCode.UNKNOWN_TOPIC_ID
         for group, offsets in self.groups.items():

@@ -6,6 +6,7 @@ from collections.abc import Iterable
 from typing import Final
 
 from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.protocol.error_codes import ErrorCode
 from tests.adapters.changes.destructive.scenario import BACKUPS, GROUP, Fault, append
 from tests.support.clusters.log_cluster import NOW_MS, FakePartition
 from tests.support.clusters.wired_cluster import WiredCluster
@@ -154,4 +155,8 @@ def coordinate_on(broker: int) -> Fault:
 
 
 def throttle_deletion(cluster: WiredCluster) -> None:
-    cluster.throttled_deletions = 1
+    cluster.deletion_errors.append(ErrorCode.THROTTLING_QUOTA_EXCEEDED)
+
+
+def move_controller(cluster: WiredCluster) -> None:
+    cluster.deletion_errors.append(ErrorCode.NOT_CONTROLLER)

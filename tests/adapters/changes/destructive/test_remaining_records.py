@@ -130,6 +130,16 @@ DELETE_TOPIC: Final = {
         {"orders": GROWN},
         {"orders": ORDERS},
     ),
+    "controller moves": Row(
+        DELETE, {at_start: faults.move_controller}, DONE, {"orders": None}, {"orders": ORDERS}
+    ),
+    "write while the controller moves": Row(
+        DELETE,
+        {at_start: faults.move_controller, before(ApiKey.DELETE_TOPICS): faults.produce()},
+        KEPT,
+        {"orders": GROWN},
+        {"orders": ORDERS},
+    ),
     "write above the high watermark": Row(
         DELETE, {at_start: faults.produce_unreplicated}, KEPT, {"orders": GROWN}, {"orders": ORDERS}
     ),
@@ -322,6 +332,29 @@ DELETE_TOPICS: Final = {
     ),
     "write to the first during the second backup": Row(
         DELETE_BOTH, {after_backup("audit"): faults.produce()}, KEPT, {"orders": GROWN}, TOPICS
+    ),
+    "write to the second while the first is deleted": Row(
+        DELETE_BOTH,
+        {before(ApiKey.DELETE_TOPICS): faults.produce("audit")},
+        INCOMPLETE,
+        {"orders": None, "audit": [[*AUDIT[0], LATE]]},
+        TOPICS,
+    ),
+    "write to the second while the request for the first is lost": Row(
+        DELETE_BOTH,
+        {
+            at_start: faults.lose_response(ApiKey.DELETE_TOPICS),
+            before(ApiKey.DELETE_TOPICS): faults.produce("audit"),
+        },
+        INCOMPLETE,
+        {"orders": None, "audit": [[*AUDIT[0], LATE]]},
+        TOPICS,
+    ),
+    "write to an empty one while the first is deleted": Row(
+        DeleteTopics((DeleteTopic("orders"), DeleteTopic("new"))),
+        {at_start: faults.create("new", []), before(ApiKey.DELETE_TOPICS): faults.produce("new")},
+        INCOMPLETE,
+        {"orders": None, "new": [[LATE]]},
     ),
     "damaged record in the second": Row(
         DELETE_BOTH,

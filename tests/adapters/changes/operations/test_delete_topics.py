@@ -2,16 +2,21 @@
 
 from __future__ import annotations
 
+import asyncio
 import re
 from unittest.mock import AsyncMock
 
 import pytest
 
+from ktui.adapters.changes.executor import ChangeExecutor
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.operations.delete_topics import DeleteTopics, write_warnings
 from ktui.adapters.changes.plan import TopicImpact
 from ktui.adapters.changes.topic_spec import DeleteTopic
+from ktui.adapters.client.protocol.error_codes import ErrorCode
 from tests.adapters.changes.in_memory_cluster import InMemoryCluster
 from tests.adapters.changes.operations.group_stage import Stage
+from tests.support.clusters.admin_cluster import AdminCluster
 
 BOTH = DeleteTopics((DeleteTopic("orders"), DeleteTopic("others")))
 
@@ -62,3 +67,25 @@ def test_warning_names_the_shortest_period_that_includes_the_last_write(age_s, w
 async def test_undo_refers_to_the_backups_if_there_are_any(stage, tmp_path, has_backup) -> None:
     topics = (DeleteTopic(one.name, backup_directory=tmp_path if has_backup else None) for one in BOTH.topics)
     assert (str(tmp_path) in (await stage.plan(DeleteTopics(tuple(topics)))).undo) is has_backup
+
+
+async def test_interrupted_wait_for_the_quota_keeps_the_definition_of_a_topic_that_is_deleted(paths) -> None:
+    cluster = AdminCluster()
+    for name in ("first", "second"):
+        cluster.create(name)
+    cluster.deletion_errors = [0, ErrorCode.THROTTLING_QUOTA_EXCEEDED]
+    executor = ChangeExecutor(BrokerAdmin(cluster.pool), cluster.target, paths=paths)
+    plan = await executor.plan(DeleteTopics((DeleteTopic("first"), DeleteTopic("second"))))
+    reports = []
+
+    def interrupt_the_wait(progress) -> None:
+        reports.append(progress)
+        if progress.cancel_wait:
+            applying.cancel()
+
+    applying = asyncio.create_task(executor.apply(plan, typed="delete 2 topics", report=interrupt_the_wait))
+    with pytest.raises(asyncio.CancelledError):
+        await applying
+    assert list(cluster.topics) == ["second"]
+    assert any("first" in path.name for path in paths.definitions.rglob("*"))
+    assert "were not deleted" not in reports[-1].sentence

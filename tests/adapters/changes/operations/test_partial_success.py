@@ -56,7 +56,7 @@ async def test_bulk_topic_deletion_is_incomplete_if_one_of_the_topics_cannot_be_
     admin.put("others", ((1, 2),), topic_id=SECOND_ID)
     delete = admin.delete
 
-    async def only_orders(spec: DeleteTopic, *, timeout_s: float) -> ChangeResult:
+    async def only_orders(spec: DeleteTopic, *, timeout_s: float, before_retry=None) -> ChangeResult:
         if spec.name == "orders":
             return await delete(spec, timeout_s=timeout_s)
         if error is not None:
