@@ -15,7 +15,14 @@ from typing import Final, TypeVar
 from ktui.adapters.backups.active_groups import active_group_notes
 from ktui.adapters.backups.download import Download, reject_masked
 from ktui.adapters.backups.file_end import FileEnd
-from ktui.adapters.backups.file_format import FORMAT_VERSION, SUFFIX, Header, PartitionRange, Trailer
+from ktui.adapters.backups.file_format import (
+    EXTENSIBLE_FORMAT,
+    FIXED_FORMAT,
+    SUFFIX,
+    Header,
+    PartitionRange,
+    Trailer,
+)
 from ktui.adapters.backups.file_writer import RESERVED_BYTES, BackupWriter
 from ktui.adapters.backups.first_records import was_replaced
 from ktui.adapters.backups.group_offsets import TopicGroups, read_topic_groups
@@ -76,7 +83,7 @@ class BackupResult:
 
     @property
     def is_complete(self) -> bool:
-        """Whether the file holds every committed record up to the high watermarks."""
+        """Whether the file holds every committed record up to the high watermarks, or its key's newer record."""
         return not self.trailer.gaps and not self.header.held_back
 
 
@@ -160,16 +167,16 @@ async def back_up_topic(
             download = Download(reader, ranges, writer, DeadLetterMasks(options.mask_rules))
             limiter = BandwidthLimiter(options.bytes_per_s)
             await download.run(limiter, retry.within_s, progress)
+            if header.ktui_backup == EXTENSIBLE_FORMAT:
+                await download.follow_compaction(limiter, retry.within_s, progress)
+            final_ends = None if download.ends == [one.end for one in ranges] else download.ends
+            header = header.ending_at(download.ends)
             sizes = SizeCheck(client, topic, limiter)
-            download.gaps += await sizes.find_gaps(ranges, download.sizes_to_check)
+            download.gaps += await sizes.find_gaps(header.partitions, download.sizes_to_check)
             await _check_same_topic(client, reader, download)
             holes = await _count_unexplained(sizes, header, download)
             trailer = download.trailer(
-                [
-                    *_scope_notes(topic, options, groups),
-                    *await _compaction_notes(reader, header),
-                    *_hole_notes(holes),
-                ]
+                [*_scope_notes(topic, options, groups), *_hole_notes(holes)], final_ends
             )
             path = _incomplete_path(options.path) if trailer.gaps else options.path
             file_bytes = await asyncio.to_thread(writer.finish, trailer, path)
@@ -231,8 +238,9 @@ async def _read_header(
         values = {key: one.value for key, one in sorted(described.items()) if one.value is not None}
         own = {key: value for key, value in values.items() if described[key].source is ConfigSource.TOPIC}
         inherited = {key: value for key, value in values.items() if key not in own}
+    may_be_compacted = topic_settings({**(inherited or {}), **(own or {})}).is_compacted is not False
     return Header(
-        FORMAT_VERSION,
+        EXTENSIBLE_FORMAT if may_be_compacted else FIXED_FORMAT,
         created_ms=time.time_ns() // 1_000_000,
         cluster_id=(await client.metadata()).cluster_id,
         topic=topic.name,
@@ -265,16 +273,6 @@ def _scope_notes(topic: TopicDescription, options: BackupOptions, groups: TopicG
     if groups.share_groups:
         yield f"Share groups cannot be backed up: {', '.join(sorted(groups.share_groups))}."
     yield from active_group_notes(groups.active)
-
-
-async def _compaction_notes(reader: PartitionReader, header: Header) -> list[str]:
-    """Warn if compaction could have replaced a record with one that lies beyond the end of the backup."""
-    if not topic_settings(header.effective_configs).is_compacted:
-        return []
-    ends = await reader.list_offsets(reader.partitions, OffsetSpec.LATEST)
-    if all(ends[index] == one.end for index, one in enumerate(header.partitions)):
-        return []
-    return ["The topic is compacted, so the backup may lack keys that were updated while it ran."]
 
 
 async def _count_unexplained(sizes: SizeCheck, header: Header, download: Download) -> int:

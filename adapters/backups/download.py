@@ -18,6 +18,7 @@ from ktui.adapters.client.fetching.failures import TRUNCATED_SEGMENT_HINT
 from ktui.adapters.client.fetching.record_set import offsets_of, overlap
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.reader import OffsetOutOfRangeError, PartitionReader, RecordSet
+from ktui.adapters.client.types import OffsetSpec
 from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.common.errors import (
     AdapterError,
@@ -34,6 +35,11 @@ from ktui.adapters.records.reading.budget import BandwidthLimiter
 _PARTITIONS_PER_FETCH: Final = 16
 _PARTITION_BYTES: Final = 1 << 20
 _STALL_PAUSE_S: Final = 0.2
+_MAX_EXTRA_PASSES: Final = 8
+_OUTRUN: Final = (
+    "keys may be missing, because compaction replaces records faster than the backup reads them; raise the rate limit or "
+    "min.compaction.lag.ms"
+)
 _CODECS: Final = ("uncompressed", "gzip", "snappy", "lz4", "zstd")
 
 
@@ -56,7 +62,7 @@ def _is_topic_gone(result: RecordSet | AdapterError) -> bool:
 
 
 class Download:
-    """One pass over the offset ranges of a topic's partitions."""
+    """The copying of the offset ranges of a topic's partitions."""
 
     def __init__(
         self, reader: PartitionReader, ranges: Sequence[PartitionRange], writer: BackupWriter, masks: Masks
@@ -65,6 +71,7 @@ class Download:
         self._writer = writer
         self._masks = masks
         self._positions = [one.start for one in ranges]
+        self._start_total = sum(self._positions)
         self._ends = [one.end for one in ranges]
         self._counts = [0] * len(ranges)
         self._source_bytes = [0] * len(ranges)
@@ -83,7 +90,8 @@ class Download:
 
         The partitions take turns, so that the oldest records of each are saved before retention reaches them.
         """
-        clock, total = asyncio.get_running_loop().time, self._remaining()
+        clock = asyncio.get_running_loop().time
+        total = sum(self._ends) - self._start_total
         queue = deque(index for index, end in enumerate(self._ends) if self._positions[index] < end)
         deadline, partition_bytes = None, min(_PARTITION_BYTES, limiter.partition_bytes)
         while queue:
@@ -105,10 +113,42 @@ class Download:
                 where = f"offset {offsets[turn[0]]:,} of partition {turn[0]}"
                 raise NoResponseError(f"the broker returned no records for {where} within {stall_s:g}s")
 
-    def trailer(self, notes: list[str]) -> Trailer:
-        """Return the results of the pass."""
+    async def follow_compaction(self, limiter: BandwidthLimiter, stall_s: float, progress: Progress) -> None:
+        """After `run`, continue until no key can be missing. Raises the same errors.
+
+        Compaction may have removed a record that was still unread, for a newer one beyond the end. That record was
+        in the log by the time the hole was read. So a partition is whole once it has not grown since a pass, or a
+        pass meets no hole. The active segment is never compacted, so a busy topic usually takes one short pass.
+        """
+        holes_before = [0] * len(self._ends)
+        for passes_left in reversed(range(_MAX_EXTRA_PASSES + 1)):
+            holes = [account.compacted for account in self.offsets]
+            incomplete = {gap.partition for gap in self.gaps}
+            doubtful = [n for n, count in enumerate(holes) if count > holes_before[n] and n not in incomplete]
+            if not doubtful:
+                return
+            holes_before = holes
+            for index, end in (await self._reader.list_offsets(doubtful, OffsetSpec.LATEST)).items():
+                known_end = self._ends[index]
+                if isinstance(end, AdapterError):
+                    reason = f"keys may be missing, because the end after compaction is unknown: {end}"
+                    self.gaps.append(Gap(index, known_end, known_end + 1, reason))
+                elif end > known_end and not passes_left:
+                    self.gaps.append(Gap(index, known_end, end, _OUTRUN))
+                else:
+                    self._ends[index] = max(known_end, end)
+            await self.run(limiter, stall_s, progress)
+
+    @property
+    def ends(self) -> list[int]:
+        return list(self._ends)
+
+    def trailer(self, notes: list[str], final_ends: list[int] | None) -> Trailer:
+        """Return the results of the download."""
         ((codec, _),) = self._codec_bytes.most_common(1)
-        return Trailer(self._counts, self._source_bytes, _CODECS[codec], self.gaps, notes)
+        return Trailer(
+            self._counts, self._source_bytes, _CODECS[codec], self.gaps, notes, final_ends=final_ends
+        )
 
     @property
     def sizes_to_check(self) -> dict[int, int]:

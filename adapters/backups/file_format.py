@@ -1,16 +1,20 @@
 """The backup file: a header, the records and a trailer, as JSON Lines in gzip. See docs/guide/back-up-a-topic.md.
 
 The field names are stored, and every released format must stay readable. Readers ignore unknown fields, so a field
-with a default can be added to format 1. A change that an older reader must not ignore needs a new version.
+with a default can be added to a format. A change that an older reader must not ignore needs a new version.
 """
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from typing import Annotated, Final, TypeAlias
 
-from msgspec import Meta, Struct
+from msgspec import Meta, Struct, structs
 
-FORMAT_VERSION: Final = 1
+FIXED_FORMAT: Final = 1
+"""The format whose records end where its header says."""
+EXTENSIBLE_FORMAT: Final = 2
+"""The format for a topic that may be compacted, whose trailer can move those ends."""
 SUFFIX: Final = ".jsonl.gz"
 MAX_LINE_BYTES: Final = 32 << 20
 """The longest line that is written or read. It bounds the reader's memory."""
@@ -86,6 +90,14 @@ class Header(Version, frozen=True):
         """The number of offsets that open transactions kept out of the backup."""
         return sum(partition.high_watermark - partition.end for partition in self.partitions)
 
+    def ending_at(self, ends: Sequence[int]) -> Header:
+        """Return the header of a backup that has continued to these offsets."""
+        partitions = [
+            PartitionRange(one.start, end, max(one.high_watermark, end))
+            for one, end in zip(self.partitions, ends, strict=True)
+        ]
+        return structs.replace(self, partitions=partitions)
+
 
 class Gap(Struct, frozen=True):
     """Offsets that belong in the backup but could not be read."""
@@ -111,6 +123,8 @@ class Trailer(Struct, frozen=True, omit_defaults=True):
     notes: list[str]
     final_groups: dict[str, dict[int, _Count]] | None = None
     """The committed offsets just before the topic was deleted, if they differ from the header's."""
+    final_ends: list[_Count] | None = None
+    """The end offsets, if the backup continued past the header's to find the keys that compaction had moved."""
 
 
 class LastLine(Struct, frozen=True):

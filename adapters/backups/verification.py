@@ -14,7 +14,8 @@ from crc32c import crc32c
 from msgspec import DecodeError, json, structs
 
 from ktui.adapters.backups.file_format import (
-    FORMAT_VERSION,
+    EXTENSIBLE_FORMAT,
+    FIXED_FORMAT,
     TRAILER_END,
     Header,
     LastLine,
@@ -62,7 +63,7 @@ class VerifiedBackup:
     path: Path
     stamp: FileStamp
     header: Header
-    """The header, with the groups' final offsets if the trailer has them."""
+    """The header, with the final end offsets and group offsets if the trailer has them."""
     trailer: Trailer
     sha256: str
     stats: RecordStats
@@ -130,6 +131,10 @@ class _Verifier:
             raise DamagedBackupError(path, "its checksum does not match")
         if last.trailer.records != self._counts or len(last.trailer.source_bytes) != len(self._counts):
             raise DamagedBackupError(path, "its record counts do not match")
+        if (ends := last.trailer.final_ends) is not None:
+            if len(ends) != len(self._counts):
+                raise DamagedBackupError(path, "its end offsets do not match its partitions")
+            header = header.ending_at(ends)
         if any(offset > one.end for offset, one in zip(self._next_offsets, header.partitions, strict=True)):
             raise DamagedBackupError(path, "a record lies beyond the end of its partition")
         if last.trailer.final_groups is not None:
@@ -207,9 +212,9 @@ def _parse_header(path: Path, line: bytes) -> Header:
             or f"{path} is not a ktui topic backup, or its first line is damaged. To load the output of "
             "`ktui tail --json`, use `ktui produce --json`."
         ) from None
-    if version != FORMAT_VERSION:
+    if version not in (FIXED_FORMAT, EXTENSIBLE_FORMAT):
         raise ConfigError(
-            f"{path} has backup format {version}, but this ktui reads only format {FORMAT_VERSION}. Upgrade ktui."
+            f"{path} has backup format {version}, but this ktui reads up to format {EXTENSIBLE_FORMAT}. Upgrade ktui."
         )
     try:
         header = json.decode(line, type=Header)

@@ -23,7 +23,7 @@ from ktui.adapters.backups.verification import verify_backup
 from ktui.adapters.client.client import KafkaClient
 from ktui.adapters.common.errors import AdapterError, ConfigError, GuardError, NotSupportedError
 from ktui.adapters.common.masking import MaskRule
-from tests.support.clusters.log_cluster import LogCluster
+from tests.support.clusters.log_cluster import LogCluster, StoredBatch
 
 
 @pytest.fixture
@@ -64,6 +64,51 @@ async def values(result: BackupResult) -> list[bytes | None]:
 
 def files(path: Path) -> list[str]:
     return [one.name for one in path.parent.iterdir()]
+
+
+def compact_unread(log, key: bytes, value: bytes) -> None:
+    """Replace the last batch, which holds this key, by a newer one."""
+    log.batches[-1] = StoredBatch(log.batches[-1].offsets, b"")
+    log.append([(key, value)])
+
+
+def before_fetches(cluster: LogCluster, action: Callable[[], Any], count: int) -> None:
+    def act() -> None:
+        action()
+        if count > 1:
+            before_fetches(cluster, action, count - 1)
+
+    cluster.on_next_fetch = act
+
+
+@pytest.mark.parametrize("updates", [1, 3])
+async def test_backup_holds_a_key_that_is_updated_and_compacted_while_it_runs(cluster, path, updates) -> None:
+    (log,) = cluster.topics["orders"]
+    log.append([(b"key", b"old")])
+    before_fetches(cluster, lambda: compact_unread(log, b"key", b"new"), updates)
+    result = await take_backup(cluster, path)
+    assert (result.is_complete, await values(result)) == (True, [b"a", b"b", b"c", b"new"])
+    assert (await verify_backup(path)).header.partitions[0].end == log.high_watermark
+
+
+@pytest.mark.parametrize(("has_hole", "saved"), [(False, 3), (True, 5)])
+async def test_backup_of_a_busy_topic_takes_at_most_one_more_pass(cluster, path, has_hole, saved) -> None:
+    (log,) = cluster.topics["orders"]
+    if has_hole:
+        log.batches[0] = StoredBatch(log.batches[0].offsets, b"")
+        log.append([(None, b"d")])
+        log.append([(None, b"e")])
+    before_fetches(cluster, lambda: log.append([(b"key", b"later")]), 100)
+    result = await take_backup(cluster, path)
+    assert (result.is_complete, len(await values(result))) == (True, saved)
+
+
+async def test_backup_is_incomplete_if_compaction_keeps_outrunning_it(cluster, path) -> None:
+    (log,) = cluster.topics["orders"]
+    before_fetches(cluster, lambda: compact_unread(log, b"key", b"new"), 100)
+    result = await take_backup(cluster, path)
+    assert (result.is_complete, files(path)) == (False, [f"{path.name}.incomplete"])
+    assert "keys may be missing" in result.trailer.gaps[0].reason
 
 
 async def test_backup_is_complete_even_if_compaction_removed_the_last_offsets_of_each_partition(

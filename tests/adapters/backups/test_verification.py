@@ -86,7 +86,7 @@ async def test_backup_verification_rejects_a_truncated_or_corrupted_file(
         ([], {"created_ms": 10**18}, "created_ms"),
         ([], {"groups": {"billing": {"1": 0}}}, "group"),
         ([], {"trailer": {"final_groups": {"billing": {"1": 0}}}}, "group"),
-        ([], {"ktui_backup": 2, "partitions": "anything"}, "format 2"),
+        ([], {"ktui_backup": 3, "partitions": "anything"}, "format 3"),
     ],
 )
 async def test_backup_verification_rejects_invalid_content_despite_a_valid_checksum(
