@@ -232,6 +232,7 @@ class ChangeExecutor:
             self._principal,
             self.state_directory,
             self._can_read_zookeeper,
+            audit=self._audit,
         )
 
     async def _draft(self, context: PlanContext, change: Change) -> PlanDraft:

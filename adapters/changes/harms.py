@@ -30,6 +30,12 @@ class HarmKind(StrEnum):
     STOP_WRITES = "stop-writes"
     CUT_OFF_CLIENTS = "cut-off-clients"
     SET_UNKNOWN_CONFIG = "set-unknown-config"
+    SPLIT_KEYS = "split-keys"
+    SKIP_RECORDS = "skip-records"
+    CONFLICT_WITH_CONSUMER = "conflict-with-consumer"
+    SATURATE_BROKERS = "saturate-brokers"
+    ELECT_EMPTY_REPLICAS = "elect-empty-replicas"
+    LOSE_ELIGIBLE_LEADER = "lose-eligible-leader"
 
     @property
     def clause(self) -> str:
@@ -37,7 +43,7 @@ class HarmKind(StrEnum):
         return f" and {self.value.replace('-', ' ')}"
 
 
-_ALWAYS_NAMED: Final[frozenset[HarmKind]] = frozenset()
+_ALWAYS_NAMED: Final[frozenset[HarmKind]] = frozenset({HarmKind.ELECT_EMPTY_REPLICAS})
 """The harms that cannot be undone with ktui, so that a name which a script passes for a lesser harm is not enough."""
 
 

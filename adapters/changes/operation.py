@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import ClassVar, Final, Generic, TypeVar, cast
 
 from ktui.adapters.changes.admin import AdminClient, ClusterInfo
-from ktui.adapters.changes.audit import default_state_directory
+from ktui.adapters.changes.audit import AuditLog, default_state_directory
 from ktui.adapters.changes.change import (
     NO_CONFIRMATION,
     Change,
@@ -64,6 +64,7 @@ class PlanContext:
     state_folder: Path = field(default_factory=default_state_directory)
     """The directory that holds the audit log and other saved state of changes."""
     can_read_zookeeper: Callable[[], Awaitable[bool]] | None = None
+    audit: AuditLog | None = field(default=None, kw_only=True)
 
 
 @frozen

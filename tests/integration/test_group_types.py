@@ -170,7 +170,7 @@ def test_share_consumer_resumes_from_the_new_offsets_after_a_group_reset(real: R
     reset(real, "jobs", "--skip-record", "--topic", "jobs:0")
     assert_receives(real, "jobs", {0: range(5, RECORDS)})
 
-    reset(real, "jobs", "--to-offset", "500")
+    reset(real, "jobs", "--to-offset", "500", "--confirm", "jobs")
     assert offsets(real, "jobs") == {0: RECORDS, 1: 3}
     real.produce("jobs", 2)
     assert_receives(real, "jobs", {0: (10, 11)})

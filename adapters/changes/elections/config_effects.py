@@ -7,7 +7,7 @@ offline partition has an empty ISR, so nothing then records which replica has it
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Collection, Iterator, Mapping
 from functools import partial
 from typing import Final
 
@@ -46,12 +46,12 @@ _Candidates = Mapping[TopicPartition, ElrPartition]
 async def check_min_isr_write(admin: AdminClient, owner: ConfigOwner, *, is_overridden: bool) -> Findings:
     """Return the warnings about erased eligibility, and a refusal if an offline partition depends on it."""
     try:
-        degraded = await _read_degraded(admin, owner)
+        degraded = await read_degraded(admin, owner)
     except AdapterError as error:
         if is_overridden or not await _may_have_elr(admin):
             return (_UNCHECKED,), ()
         return (), (_refusal(owner, f"{_UNCHECKED} Reading the metadata failed ({error}). Try again."),)
-    candidates = await best_effort(_read_candidates(admin, degraded))
+    candidates = await best_effort(read_candidates(admin, degraded))
     if candidates is UNKNOWN:
         warnings: tuple[str, ...] = (_UNCHECKED,)
         stranded = [key for key, row in degraded.items() if row.leader < 0 and not row.isr]
@@ -80,7 +80,7 @@ async def _may_have_elr(admin: AdminClient) -> bool:
     return await best_effort(admin.client.on_any_broker(ApiKey.API_VERSIONS, check)) is not False
 
 
-async def _read_degraded(admin: AdminClient, owner: ConfigOwner) -> dict[TopicPartition, Partition]:
+async def read_degraded(admin: AdminClient, owner: ConfigOwner) -> dict[TopicPartition, Partition]:
     """Return the partitions without a leader or a full ISR, of one topic or else of the whole cluster."""
     is_topic = owner.kind is ConfigResourceType.TOPIC
     names = [owner.name] if is_topic else await admin.client.topic_names(only_degraded=True)
@@ -92,7 +92,7 @@ async def _read_degraded(admin: AdminClient, owner: ConfigOwner) -> dict[TopicPa
     }
 
 
-async def _read_candidates(admin: AdminClient, degraded: Mapping[TopicPartition, Partition]) -> _Candidates:
+async def read_candidates(admin: AdminClient, degraded: Collection[TopicPartition]) -> _Candidates:
     """Return the partitions of the degraded topics that have an ELR or a last known leader."""
     if not degraded:
         return {}

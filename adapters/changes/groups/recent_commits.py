@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Collection
+from dataclasses import replace
 from typing import Final
 
 from ktui.adapters.changes.admin import AdminClient
@@ -18,18 +19,37 @@ from ktui.adapters.groups.history.recent import covers_recent_commits, read_rece
 from ktui.adapters.topic_users.mirrors import GroupCheckpoints
 from ktui.adapters.topic_users.model import Check
 from ktui.adapters.topic_users.search import UserSearch
+from ktui.frozen import frozen
 
 _TIMEOUT_S: Final = 6.0
 
 
+@frozen
+class Committers:
+    """What is known about the clients that commit for an empty group."""
+
+    log: GroupLog | None = None
+    """The recent commits, if they were read and MirrorMaker does not explain them."""
+    about_consumer: tuple[str, ...] = ()
+    about_mirror: tuple[str, ...] = ()
+
+    @property
+    def warnings(self) -> tuple[str, ...]:
+        return (*self.about_mirror, *self.about_consumer)
+
+
 async def read_commit_age(admin: AdminClient, group: str, topics: Collection[str]) -> float | Unknown | None:
     """Return the age in seconds of an empty group's recent commit on these topics, or None if there is none."""
+    log = await _read_log(admin, group)
+    return commit_age(log, topics) if isinstance(log, GroupLog) else log
 
-    async def read() -> float | Unknown | None:
+
+async def _read_log(admin: AdminClient, group: str) -> GroupLog | Unknown | None:
+    async def read() -> GroupLog | None:
         # On such a server, every plan would carry the same caveat.
         if await admin.topic(OFFSETS_TOPIC) is None:
             return None
-        return commit_age(await read_recent_log(admin.client, group), topics)
+        return await read_recent_log(admin.client, group)
 
     return await best_effort(read(), within_s=_TIMEOUT_S)
 
@@ -44,20 +64,25 @@ async def overwrite_warnings(
     admin: AdminClient, group: CurrentGroup, topics: Collection[str]
 ) -> tuple[str, ...]:
     """Warn if MirrorMaker or a consumer without membership may undo a change to the group's offsets on these topics."""
+    return (await read_committers(admin, group, topics)).warnings
+
+
+async def read_committers(admin: AdminClient, group: CurrentGroup, topics: Collection[str]) -> Committers:
+    """Look for MirrorMaker and for a consumer without membership on these topics. It never fails."""
     if group.seen.is_live:
-        return ()
+        return Committers()
     committed = {key: offset for key, offset in group.offsets.items() if key[0] in topics}
     consumer, (checkpoints, gaps) = await gather_pair(
-        _consumer_warnings(admin, group, topics), _read_checkpoints(admin, group.listed.name, topics)
+        _read_consumer(admin, group, topics), _read_checkpoints(admin, group.listed.name, topics)
     )
     if checkpoints is None:
-        return (*consumer, *gaps)
+        return replace(consumer, about_mirror=gaps)
     mirror = (
         f"MirrorMaker writes checkpoints for {group.listed.name} from cluster {', '.join(checkpoints.aliases)}. If it "
         "syncs group offsets (sync.group.offsets.enabled), it will overwrite any offset that is missing or behind "
         "its checkpoint. Stop MirrorMaker or exclude the group first."
     )
-    return (mirror,) if checkpoints.explain(committed) else (mirror, *consumer)
+    return replace(Committers() if checkpoints.explain(committed) else consumer, about_mirror=(mirror,))
 
 
 async def _read_checkpoints(
@@ -71,13 +96,17 @@ async def _read_checkpoints(
     )
 
 
-async def _consumer_warnings(
-    admin: AdminClient, group: CurrentGroup, topics: Collection[str]
-) -> tuple[str, ...]:
+async def _read_consumer(admin: AdminClient, group: CurrentGroup, topics: Collection[str]) -> Committers:
     if not any(topic in topics for topic, _ in group.offsets):
-        return ()
+        return Committers()
     name = group.listed.name
-    age_s = await read_commit_age(admin, name, topics)
+    log = await _read_log(admin, name)
+    if isinstance(log, GroupLog):
+        return Committers(log, _consumer_warnings(name, commit_age(log, topics)))
+    return Committers(None, _consumer_warnings(name, log))
+
+
+def _consumer_warnings(name: str, age_s: float | Unknown | None) -> tuple[str, ...]:
     if age_s is None:
         return ()
     if age_s is UNKNOWN:

@@ -20,14 +20,16 @@ from ktui.adapters.changes.change import (
 )
 from ktui.adapters.changes.evidence import ChangeEvidence
 from ktui.adapters.changes.guard import GuardName, GuardRefusal
+from ktui.adapters.changes.harms import HARM_CONFIRM_OPTION, Harm, HarmCheck, HarmKind
 from ktui.adapters.changes.operation import SERVER_TIMEOUT_FRACTION, ApplyContext, Operation, PlanContext
-from ktui.adapters.changes.optional_reads import UNKNOWN, unknown_to_none
+from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort, unknown_to_none
 from ktui.adapters.changes.plan import ChangePlan, PlanDraft, TopicImpact
 from ktui.adapters.changes.preconditions import Precondition, Preconditions
 from ktui.adapters.changes.reassignments.moving_topic import read_reassignments
 from ktui.adapters.changes.refusals import refusal_error
 from ktui.adapters.changes.topic_checks import require_topic, same_topic
 from ktui.adapters.changes.topic_spec import MAX_INT32, format_assignment, parse_assignment_field
+from ktui.adapters.changes.topics.offset_ranges import fetch_offset_ranges, total_offset_span
 from ktui.adapters.changes.topics.remote_metadata import (
     OVERRIDE,
     remote_metadata_refusals,
@@ -44,6 +46,8 @@ from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.client.requests.create_partitions import create_partitions
 from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.cluster.model import ClusterSnapshot, Mode
+from ktui.adapters.cluster.topics import TopicSettings
+from ktui.adapters.common.concurrency import gather_pair
 from ktui.adapters.common.errors import ConfigError, NothingToDoError, RequestError
 from ktui.adapters.common.formats import counted
 from ktui.adapters.common.request_errors import kafka_error
@@ -51,6 +55,7 @@ from ktui.adapters.common.shell_words import Positional
 from ktui.adapters.parsing.fields import Field, Values, parse_whole_number
 from ktui.frozen import frozen
 
+_POLICY = "cleanup.policy"
 _KEY_MAPPING_WARNING = (
     "Adding partitions changes which partition many keys map to. This breaks per-key ordering and any joins "
     "that rely on co-partitioned topics."
@@ -111,6 +116,7 @@ class AddPartitionsOperation(Operation[AddPartitions]):
         OVERRIDE,
         _IGNORE_REASSIGNMENT,
     )  # fmt: skip
+    confirm_option = HARM_CONFIRM_OPTION
     supports_validation = True
     spends_quota = True
     done = "changed"
@@ -174,6 +180,10 @@ class AddPartitionsOperation(Operation[AddPartitions]):
         moves = await read_reassignments(context.admin, topic, context.target.timeout_s)
         is_moving = bool(unknown_to_none(moves))
         may_move = moves is UNKNOWN and _copies_replica_count(context, change)
+        measure = partial(_read_harms, topic=topic)
+        about_users, harms = await gather_pair(
+            read_partition_warnings(context, topic), measure(context.admin)
+        )
         return PlanDraft(
             replace(change, topic_id=topic.id),
             request=f"CreatePartitions: {change.topic}, from {current:,} to {counted(change.count, 'partition')}",
@@ -181,7 +191,7 @@ class AddPartitionsOperation(Operation[AddPartitions]):
             facts=(f"partitions   {current:,} → {change.count:,}",),
             warnings=(
                 *remote_metadata_warnings(topic.name),
-                *await read_partition_warnings(context, topic),
+                *about_users,
                 *_replica_warnings(context, topic, is_moving=is_moving),
                 *((_UNKNOWN_REASSIGNMENT_WARNING,) if may_move else ()),
                 _KEY_MAPPING_WARNING,
@@ -189,6 +199,7 @@ class AddPartitionsOperation(Operation[AddPartitions]):
             impact=TopicImpact(current, factor, topic_id=topic.id, is_internal=topic.is_internal),
             refusals=remote_metadata_refusals(topic.name, is_overridden=change.ignores_tiered_storage),
             preconditions=_not_moving(context, change, is_moving=is_moving),
+            harm_checks=(HarmCheck(harms, measure),),
         )
 
     def parameters(self, plan: ChangePlan, change: AddPartitions) -> Mapping[str, object]:
@@ -239,6 +250,23 @@ class AddPartitionsOperation(Operation[AddPartitions]):
             done=f"{change.topic} now has {counted(change.count, 'partition')}.",
             unknown=f"It is unknown whether {change.topic} was changed: after {context.patience.wait_s:.0f}s, {state}.",
         )
+
+
+async def _read_harms(admin: AdminClient, topic: TopicDescription) -> tuple[Harm, ...]:
+    """Return a harm if the topic is known to be compacted, and not known to be empty."""
+    configs = unknown_to_none(await best_effort(admin.client.topic_configs(topic.name))) or {}
+    if _POLICY not in configs or not TopicSettings(cleanup_policy=configs[_POLICY].value).is_compacted:
+        return ()
+    ranges = unknown_to_none(await best_effort(fetch_offset_ranges(admin, topic))) or {}
+    count = total_offset_span(topic, ranges)
+    if count == 0:
+        return ()
+    records = "records that could not be counted" if count is None else f"up to {counted(count, 'record')}"
+    text = (
+        f"{topic.name} is compacted and has {records}. Most keys will map to another partition, where updates and "
+        "tombstones no longer replace their old values."
+    )
+    return (Harm(HarmKind.SPLIT_KEYS, text, topic.name),)
 
 
 def _copies_replica_count(context: PlanContext, change: AddPartitions) -> bool:

@@ -16,6 +16,7 @@ from ktui.adapters.changes.change import (
     SubjectKind,
 )
 from ktui.adapters.changes.evidence import ChangeEvidence
+from ktui.adapters.changes.harms import Harm, HarmCheck, HarmKind
 from ktui.adapters.changes.operation import SERVER_TIMEOUT_FRACTION, ApplyContext, Operation, PlanContext
 from ktui.adapters.changes.operations.elect_leaders import (
     PARTITIONS,
@@ -31,6 +32,8 @@ from ktui.adapters.changes.reassignments.batched.unclean_cancellation import (
     check_cancellation,
 )
 from ktui.adapters.changes.reassignments.batched.verdicts import name_partitions
+from ktui.adapters.changes.reassignments.fewer_replicas import read_min_isrs
+from ktui.adapters.changes.reassignments.move_harms import topics_harm_name
 from ktui.adapters.changes.reassignments.move_throttle import involved_brokers
 from ktui.adapters.changes.reassignments.progress import fetch_reassignments
 from ktui.adapters.changes.reassignments.throttle import (
@@ -45,6 +48,7 @@ from ktui.adapters.client.requests.alter_reassignments import alter_reassignment
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.client.requests.reassignments import Reassignment
 from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.cluster.min_isr import has_strict_min_isr
 from ktui.adapters.cluster.partitions import Partition
 from ktui.adapters.common.errors import ConfigError, NothingToDoError, RequestError
 from ktui.adapters.common.formats import counted, ids
@@ -111,6 +115,9 @@ class CancelReassignmentOperation(Operation[CancelReassignment]):
     def subject(self, change: CancelReassignment) -> ChangeSubject:
         return ChangeSubject.topics(*change.partitions)
 
+    def harm_name(self, change: CancelReassignment) -> str:
+        return topics_harm_name(self.subject(change))
+
     def command_args(self, change: CancelReassignment) -> tuple[str, ...]:
         override = (ALLOW_UNCLEAN.option,) if change.allows_unclean else ()
         return ("partition", "cancel", *partition_args(change.partitions), *override)
@@ -136,6 +143,15 @@ class CancelReassignmentOperation(Operation[CancelReassignment]):
             if idle_count
             else ()
         )
+        find_harms = partial(
+            _stopped_writes, moves=moves, is_strict=has_strict_min_isr(context.identity.release)
+        )
+
+        async def measure(admin: AdminClient) -> tuple[Harm, ...]:
+            now = await best_effort(describe_partitions(admin, change.partitions))
+            return () if now is UNKNOWN else await find_harms(admin, now)
+
+        harms = await find_harms(context.admin, partitions)
         draft = PlanDraft(
             replace(
                 change,
@@ -146,11 +162,12 @@ class CancelReassignmentOperation(Operation[CancelReassignment]):
             undo="Start the reassignment again. Data that was already copied will be copied again.",
             facts=tuple(_plan_lines(moves)),
             warnings=(
-                *_isr_warnings(moves, partitions),
+                *(() if harms else _isr_warnings(moves, partitions)),
                 *skipped,
                 *_order_warnings(moves),
                 *_throttle_warnings(involved, throttled),
             ),
+            harm_checks=(HarmCheck(harms, measure),),
         )
         return await self.checked(context, draft)
 
@@ -274,16 +291,52 @@ def _originals(moves: Mapping[TopicPartition, Reassignment]) -> dict[TopicPartit
     return {key: set(move.replicas) - set(move.adding) for key, move in moves.items()}
 
 
-def _isr_warnings(
+def _weakened(
     moves: Mapping[TopicPartition, Reassignment], partitions: Mapping[TopicPartition, Partition]
-) -> Iterator[str]:
-    """Warn about new replicas that are in sync and stand in for an original one that is not."""
-    weakened = [
+) -> list[TopicPartition]:
+    """Return the partitions whose new replicas are in sync and stand in for an original one that is not."""
+    return [
         key
         for key, original in _originals(moves).items()
         if (isr := set(partitions[key].isr)) - original and original - isr
     ]
-    if weakened:
+
+
+async def _stopped_writes(
+    admin: AdminClient,
+    partitions: Mapping[TopicPartition, Partition],
+    moves: Mapping[TopicPartition, Reassignment],
+    *,
+    is_strict: bool,
+) -> tuple[Harm, ...]:
+    """Return a harm if partitions that accept writes with acks=all would fall under min ISR.
+
+    `check_cancellation` covers those that would keep no in-sync replica.
+    """
+    weakened, originals = _weakened(moves, partitions), _originals(moves)
+    min_isrs = await read_min_isrs(admin, {topic for topic, _ in weakened})
+
+    def stops(key: TopicPartition) -> bool:
+        row, min_isr = partitions[key], min_isrs[key[0]]
+        needed_now = min_isr if is_strict else min(min_isr, len(row.replicas))
+        needed_after = min_isr if is_strict else min(min_isr, len(originals[key]))
+        return (
+            len(row.isr) >= needed_now and 0 < len(set(row.isr).intersection(originals[key])) < needed_after
+        )
+
+    if not (stopped := [key for key in weakened if key[0] in min_isrs and stops(key)]):
+        return ()
+    text = (
+        f"Cancelling removes an in-sync replica of {name_partitions(stopped)} and leaves fewer than "
+        "min.insync.replicas. Writes with acks=all will fail until an original replica is back in sync."
+    )
+    return (Harm(HarmKind.STOP_WRITES, text),)
+
+
+def _isr_warnings(
+    moves: Mapping[TopicPartition, Reassignment], partitions: Mapping[TopicPartition, Partition]
+) -> Iterator[str]:
+    if weakened := _weakened(moves, partitions):
         yield (
             f"Cancelling removes an in-sync replica of {name_partitions(weakened)} while an original one is out of "
             "sync. Writes with acks=all fail if the ISR falls below min.insync.replicas."

@@ -7,7 +7,7 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import os
-from collections.abc import Iterator, Mapping
+from collections.abc import Collection, Iterator, Mapping
 from dataclasses import replace
 from functools import partial
 from pathlib import Path
@@ -24,6 +24,7 @@ from ktui.adapters.changes.change import (
     SubjectKind,
 )
 from ktui.adapters.changes.evidence import ChangeEvidence, with_message
+from ktui.adapters.changes.harms import Harm, HarmCheck, HarmKind
 from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
 from ktui.adapters.changes.optional_reads import UNKNOWN, Unknown, best_effort, unknown_to_none
 from ktui.adapters.changes.plan import ChangePlan, ChangeStage, OutcomeState, PlanDraft
@@ -44,10 +45,16 @@ from ktui.adapters.changes.reassignments.completion import (
     explain_misplaced,
     wait_for_reassignments,
 )
-from ktui.adapters.changes.reassignments.copy_size import copy_warnings
+from ktui.adapters.changes.reassignments.copy_size import describe_copy_size, read_copy_disks
 from ktui.adapters.changes.reassignments.current_replicas import check_replicas_unchanged, fetch_replicas
 from ktui.adapters.changes.reassignments.fewer_replicas import check_fewer_replicas
 from ktui.adapters.changes.reassignments.hidden_replicas import HiddenReplicasWarning, check_hidden_replicas
+from ktui.adapters.changes.reassignments.move_harms import (
+    empty_leader_harms,
+    read_offline,
+    topics_harm_name,
+    unthrottled_harms,
+)
 from ktui.adapters.changes.reassignments.move_throttle import (
     ReassignmentThrottle,
     brokers_of_throttled_moves,
@@ -69,6 +76,7 @@ from ktui.adapters.changes.reassignments.throttle import CLEAR_THROTTLE_COMMAND
 from ktui.adapters.changes.topics.warnings import brokers_with_verb
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.requests.log_dirs import LogDirs
 from ktui.adapters.client.requests.reassignments import Reassignment
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.cluster.health import PartitionClass
@@ -194,6 +202,9 @@ class ReassignOperation(Operation[Reassign]):
     def subject(self, change: Reassign) -> ChangeSubject:
         return ChangeSubject.topics(*dict.fromkeys(topic for topic, _ in change.moves))
 
+    def harm_name(self, change: Reassign) -> str:
+        return topics_harm_name(self.subject(change))
+
     def required_permissions(self, change: Reassign) -> tuple[PermissionRequirement, ...]:
         """Return the required permissions, including AlterConfigs on the cluster and topics if a throttle is set."""
         needs = list(super().required_permissions(change))
@@ -235,6 +246,11 @@ class ReassignOperation(Operation[Reassign]):
 
         min_isr = safeguard("min ISR", check_min_isr, is_advisory=True)
         min_isr_warnings, refusals = await min_isr.read(context.admin)
+        disks = await read_copy_disks(context.admin, current, change.moves, context.identity.brokers)
+        offline = _offline_partitions(change, context.snapshot.topics)
+        harms = await _find_harms(context.admin, change, disks, offline)
+        emptied = {harm.resource for harm in harms if harm.kind is HarmKind.ELECT_EMPTY_REPLICAS}
+        is_saturating = any(harm.kind is HarmKind.SATURATE_BROKERS for harm in harms)
         draft = PlanDraft(
             change,
             request="AlterPartitionReassignments: "
@@ -244,21 +260,19 @@ class ReassignOperation(Operation[Reassign]):
             facts=tuple(_plan_lines(change, current)),
             warnings=(
                 *drain_warnings,
-                *await copy_warnings(
-                    context.admin,
-                    current,
-                    change.moves,
-                    context.identity.brokers,
-                    context.snapshot.sizes.by_broker,
-                ),
+                *describe_copy_size(current, change.moves, disks, context.snapshot.sizes.by_broker),
                 *(() if change.placement is None else change.placement.notes),
+                *(() if is_saturating else _full_speed_warnings(change, current)),
                 *_plan_warnings(change, current, running, context.identity.mode),
                 *min_isr_warnings,
-                *_offline_warnings(change, context.snapshot.topics),
+                *_offline_warnings([key for key in offline if key[0] not in emptied]),
                 *_down_broker_warnings(change, down),
                 *await _check_throttles(context, change, rates, unknown_to_none(running) or {}),
             ),
             preconditions=(replace(min_isr, seen=((), refusals)),),
+            harm_checks=(
+                HarmCheck(harms, partial(_measure_harms, change=change, up=context.identity.brokers)),
+            ),
             disks=() if change.placement is None else change.placement.brokers,
             concentration=None if change.placement is None else change.placement.concentration,
         )
@@ -350,6 +364,23 @@ class ReassignOperation(Operation[Reassign]):
         return replace(
             evidence, is_complete=evidence.is_complete and not rejected, notes=(*notes, *evidence.notes)
         )
+
+
+async def _find_harms(
+    admin: AdminClient, change: Reassign, disks: Mapping[int, LogDirs], offline: Collection[TopicPartition]
+) -> tuple[Harm, ...]:
+    assert change.before is not None
+    assert change.earlier_rates is not None
+    harms = await empty_leader_harms(admin, change.before, change.moves, offline)
+    if change.throttle is None:
+        harms += await unthrottled_harms(admin, change.before, change.moves, disks, change.earlier_rates)
+    return harms
+
+
+async def _measure_harms(admin: AdminClient, change: Reassign, up: Collection[int]) -> tuple[Harm, ...]:
+    assert change.before is not None
+    disks = await read_copy_disks(admin, change.before, change.moves, up) if change.throttle is None else {}
+    return await _find_harms(admin, change, disks, await read_offline(admin, change.moves))
 
 
 def _down_brokers(
@@ -551,19 +582,22 @@ def _plan_lines(change: Reassign, current: Mapping[TopicPartition, Replicas]) ->
         yield f"and {len(change.moves) - _MAX_PLAN_LINES:,} more"
 
 
-def _plan_warnings(
-    change: Reassign,
-    current: Mapping[TopicPartition, Replicas],
-    running: Mapping[TopicPartition, Reassignment] | Unknown,
-    mode: Mode | None,
-) -> Iterator[str]:
-    """Warn about unthrottled copying, fewer replicas and running reassignments that will be replaced."""
+def _full_speed_warnings(change: Reassign, current: Mapping[TopicPartition, Replicas]) -> Iterator[str]:
     replicas = sum(len(set(new) - set(current[key])) for key, new in change.moves.items())
     if replicas and change.throttle is None:
         yield (
             f"{counted(replicas, 'replica')} will be copied at full speed. Set a throttle to leave bandwidth for "
             "clients."
         )
+
+
+def _plan_warnings(
+    change: Reassign,
+    current: Mapping[TopicPartition, Replicas],
+    running: Mapping[TopicPartition, Reassignment] | Unknown,
+    mode: Mode | None,
+) -> Iterator[str]:
+    """Warn about batches, fewer replicas and running reassignments that will be replaced."""
     if change.moves_per_broker is not None:
         yield (
             f"Each broker gets at most {counted(change.moves_per_broker, 'move')} at once in each direction. "
@@ -594,15 +628,18 @@ def _kept_replicas(change: Reassign) -> dict[TopicPartition, set[int]]:
     return {key: replicas for key, replicas in kept.items() if not replicas.issuperset(before.get(key, ()))}
 
 
-def _offline_warnings(change: Reassign, topics: TopicMap) -> Iterator[str]:
-    """Warn about the moves that the controller accepts although they have no leader to copy from."""
-    offline = [
+def _offline_partitions(change: Reassign, topics: TopicMap) -> list[TopicPartition]:
+    return [
         (name, index)
         for name in {name for name, _ in change.moves}
         if (topic := topics.get(name)) is not None and topic.health.offline
         for index, which in topic.unhealthy_partitions()
         if which is PartitionClass.OFFLINE and (name, index) in change.moves
     ]
+
+
+def _offline_warnings(offline: list[TopicPartition]) -> Iterator[str]:
+    """Warn about the moves that the controller accepts although they have no leader to copy from."""
     if offline:
         yield (
             f"Offline now: {name_partitions(offline)}. Nothing is copied until a leader returns. Until then, an "

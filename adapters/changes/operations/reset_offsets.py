@@ -26,7 +26,7 @@ from ktui.adapters.changes.groups.partition_reads import (
     record_to_skip,
     summarize_record,
 )
-from ktui.adapters.changes.groups.recent_commits import overwrite_warnings
+from ktui.adapters.changes.groups.recent_commits import Committers, read_committers
 from ktui.adapters.changes.groups.reset_change import (
     RESET_FIELDS,
     TARGETS_WITH_VALUE,
@@ -35,6 +35,7 @@ from ktui.adapters.changes.groups.reset_change import (
     ResetTarget,
     reset_from_file,
 )
+from ktui.adapters.changes.groups.reset_harms import consumer_check, past_end_check
 from ktui.adapters.changes.groups.streams_state import streams_state_warnings
 from ktui.adapters.changes.mistaken_timestamps import reject_timestamp_offset
 from ktui.adapters.changes.offsets_at_time import require_offsets_at_time
@@ -160,7 +161,9 @@ class ResetOffsetsOperation(OffsetsOperation[ResetOffsets]):
         change = _with_moves(change, targets, topics)
         if not change.only and await may_have_hidden_offsets(context.admin, state):
             warnings.append(_HIDDEN_OFFSETS_WARNING)
-        about_clients = await _client_warnings(context.admin, state, {topic for topic, _ in keys})
+        committers, about_state = await _read_clients(context.admin, state, {topic for topic, _ in keys})
+        consumer = await consumer_check(context, self.name, change, state, committers)
+        about_clients = (*(committers.about_mirror if consumer.found else committers.warnings), *about_state)
         positions = {(move.topic, move.index): move.after for move in change.moves[:_MAX_PLAN_LINES]}
         describe = partial(
             summarize_record, masks=DeadLetterMasks(context.target.mask_rules), zone=change.zone
@@ -180,6 +183,7 @@ class ResetOffsetsOperation(OffsetsOperation[ResetOffsets]):
             facts=tuple(_plan_lines(change.moves, targets.ends, len(targets.offsets), unread)),
             receiver=state.coordinator_text,
             preconditions=(self._offsets_as_planned(change, state), _targets_in_range(change)),
+            harm_checks=(past_end_check(change, targets.overshot), consumer),
         )
 
     def changes_nothing(self, change: ResetOffsets) -> bool:
@@ -289,16 +293,13 @@ async def _reject_recreated_topics(admin: AdminClient, planned_ids: Mapping[str,
                 raise topic_recreated_error(name, planned_ids[name], topic)
 
 
-async def _client_warnings(
+async def _read_clients(
     admin: AdminClient, state: CurrentGroup, topics: Collection[str]
-) -> tuple[str, ...]:
-    """Warn about clients that may undo the reset or that keep state. A share group has neither."""
+) -> tuple[Committers, Sequence[str]]:
+    """Return the clients that may undo the reset, and warnings about kept state. A share group has neither."""
     if share_groups.is_share_group(state):
-        return ()
-    running, stateful = await gather_pair(
-        overwrite_warnings(admin, state, topics), streams_state_warnings(admin, state)
-    )
-    return (*running, *stateful)
+        return Committers(), ()
+    return await gather_pair(read_committers(admin, state, topics), streams_state_warnings(admin, state))
 
 
 async def _has_share_group_moved(admin: AdminClient, change: ResetOffsets) -> bool:
@@ -363,6 +364,8 @@ class _TargetOffsets:
     current: Mapping[TopicPartition, int]
     ends: Mapping[TopicPartition, int]
     skipped: Mapping[TopicPartition, Record]
+    overshot: Mapping[TopicPartition, range]
+    """The unread offsets of the partitions that end before the offset or time that the user gave."""
     warnings: tuple[str, ...]
 
 
@@ -409,9 +412,22 @@ async def _compute_target_offsets(
                 wanted = change.listed[key]
         targets[key] = wanted
     valid = {key: min(max(wanted, first[key]), end[key]) for key, wanted in targets.items()}
-    if clamped := _name_partitions([key for key in keys if valid[key] != targets[key]]):
+    unread = {key: range(max(offsets.get(key, 0), first[key]), end[key]) for key in keys}
+    overshot = {
+        key: unread[key] for key in keys if unread[key] and _is_past_end(change, targets[key], end[key])
+    }
+    if clamped := _name_partitions(
+        [key for key in keys if valid[key] != targets[key] and key not in overshot]
+    ):
         warnings.append(f"The offset is out of range for {clamped}. The nearest valid offset will be used.")
-    return _TargetOffsets(valid, offsets, end, skipped, tuple(warnings))
+    return _TargetOffsets(valid, offsets, end, skipped, overshot, tuple(warnings))
+
+
+def _is_past_end(change: ResetOffsets, wanted: int, end: int) -> bool:
+    """Return whether an absolute target lies past the end. A shift skips no more records than the user asked for."""
+    if change.aim is ResetTarget.TIME:
+        return wanted == end and bool(future_time_warning(change.value))
+    return wanted > end and change.aim in (ResetTarget.OFFSET, ResetTarget.FILE)
 
 
 def _check_shift(

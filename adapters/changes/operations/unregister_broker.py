@@ -17,22 +17,26 @@ from ktui.adapters.changes.change import (
     PermissionTemplate,
     SubjectKind,
 )
+from ktui.adapters.changes.elections.config_effects import read_candidates, read_degraded
 from ktui.adapters.changes.evidence import ChangeEvidence
+from ktui.adapters.changes.harms import Harm, HarmCheck, HarmKind
 from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
-from ktui.adapters.changes.optional_reads import best_effort
+from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort, unknown_to_none
 from ktui.adapters.changes.plan import ChangePlan, PlanDraft
 from ktui.adapters.changes.preconditions import Precondition, Preconditions
 from ktui.adapters.changes.reassignments.batched.verdicts import name_partitions
 from ktui.adapters.changes.refusals import refusal_error
+from ktui.adapters.changes.topics.configs import ConfigOwner
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.describe_cluster import describe_cluster
 from ktui.adapters.client.requests.unregister_broker import unregister_broker
+from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.cluster.broker_shares import BrokerShare
 from ktui.adapters.cluster.health import PartitionClass
 from ktui.adapters.cluster.model import Mode
-from ktui.adapters.cluster.partitions import partition_at
+from ktui.adapters.cluster.partitions import Partition, partition_at
 from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.common.formats import counted
 from ktui.adapters.common.request_errors import kafka_error
@@ -76,15 +80,18 @@ class UnregisterBrokerOperation(Operation[UnregisterBroker]):
 
     async def plan(self, context: PlanContext, change: UnregisterBroker) -> PlanDraft:
         await self.recheck(context.admin, change)
+        offline = _offline_partitions(change.broker, context.snapshot.topics)
+        harms = await _eligibility_harms(context.admin, change.broker, offline)
         return PlanDraft(
             change,
             request=f"UnregisterBroker: {change.broker}",
             undo=f"Start or restart broker {change.broker}. It will register again automatically.",
             facts=(f"broker {change.broker}   not up   → not registered",),
             warnings=(
-                *_offline_warnings(change.broker, context.snapshot.topics),
+                *(() if harms else _offline_warnings(change.broker, offline)),
                 *_plan_warnings(change, context.snapshot.shares.get(change.broker)),
             ),
+            harm_checks=(HarmCheck(harms, partial(_measure_harms, broker=change.broker)),),
         )
 
     def parameters(self, plan: ChangePlan, change: UnregisterBroker) -> Mapping[str, object]:
@@ -140,19 +147,52 @@ async def _is_registered(admin: AdminClient, broker: int) -> bool | None:
     return any(node.id == broker for node in described.brokers)
 
 
-def _offline_warnings(broker: int, topics: TopicMap) -> Iterator[str]:
-    """Warn about the offline partitions that may wait for the broker. Its registration proves a clean shutdown."""
-    offline = [
-        (topic.name, index)
+def _offline_partitions(broker: int, topics: TopicMap) -> dict[TopicPartition, Partition]:
+    """Return the offline partitions that have a replica on the broker."""
+    return {
+        (topic.name, index): row
         for topic in topics
         if topic.health.offline
         for index, which in topic.unhealthy_partitions()
-        if which is PartitionClass.OFFLINE and broker in partition_at(topic.table, index).replicas
-    ]
+        if which is PartitionClass.OFFLINE and broker in (row := partition_at(topic.table, index)).replicas
+    }
+
+
+async def _measure_harms(admin: AdminClient, broker: int) -> tuple[Harm, ...]:
+    degraded = unknown_to_none(await best_effort(read_degraded(admin, ConfigOwner.all_brokers()))) or {}
+    offline = {key: row for key, row in degraded.items() if row.leader < 0 and broker in row.replicas}
+    return await _eligibility_harms(admin, broker, offline)
+
+
+async def _eligibility_harms(
+    admin: AdminClient, broker: int, offline: Mapping[TopicPartition, Partition]
+) -> tuple[Harm, ...]:
+    """Return a harm if the broker is the last eligible leader replica (ELR) of one of these partitions.
+
+    The controller removes an unregistered broker from every ELR. Without ELR, the last member stays in the ISR.
+    """
+    candidates = await best_effort(read_candidates(admin, offline))
+    if candidates is UNKNOWN:
+        verb = "may be"
+        stranded = [key for key, row in offline.items() if not row.isr]
+    else:
+        verb = "is"
+        stranded = [key for key, row in candidates.items() if row.leader < 0 and row.eligible == (broker,)]
+    if not stranded:
+        return ()
+    text = (
+        f"Broker {broker} {verb} the last eligible leader of {name_partitions(stranded)}, offline now. Once "
+        "unregistered, it returns as if it had crashed, and Kafka may elect a replica that lacks acknowledged "
+        "records. Start the broker first if you can."
+    )
+    return (Harm(HarmKind.LOSE_ELIGIBLE_LEADER, text, str(broker)),)
+
+
+def _offline_warnings(broker: int, offline: Mapping[TopicPartition, Partition]) -> Iterator[str]:
     if offline:
         yield (
-            f"Offline now, with a replica on broker {broker}: {name_partitions(offline)}. Unregistering elects no "
-            "leader. On Kafka 4, the broker then returns as if it had crashed, and is no longer an eligible leader."
+            f"Offline now, with a replica on broker {broker}: {name_partitions(list(offline))}. Unregistering elects "
+            "no leader."
         )
 
 

@@ -20,14 +20,11 @@ _MAX_LISTED_BROKERS: Final = 5
 Placement = Mapping[TopicPartition, Replicas]
 
 
-async def copy_warnings(
-    admin: AdminClient, now: Placement, moves: Placement, up: Collection[int], stored: Mapping[int, int]
-) -> tuple[str, ...]:
-    """Query the log directories of the brokers involved, and return warnings about the data to be copied.
-
-    Returns () if no replica is added.
-    """
-    copied = {key: new for key, new in moves.items() if set(new) - set(now[key])}
+async def read_copy_disks(
+    admin: AdminClient, now: Placement, moves: Placement, up: Collection[int]
+) -> dict[int, LogDirs]:
+    """Return the log directories of the brokers that take part in copying a replica, if they respond."""
+    copied = copying_moves(now, moves)
     wanted: dict[str, list[int]] = {}
     for topic, index in copied:
         wanted.setdefault(topic, []).append(index)
@@ -36,12 +33,23 @@ async def copy_warnings(
     responses = await best_effort_each(
         lambda broker: admin.client.on_broker(ApiKey.DESCRIBE_LOG_DIRS, broker, describe), brokers
     )
-    disks = {
+    return {
         broker: log_dirs
         for broker, log_dirs in zip(brokers, responses, strict=True)
         if log_dirs is not UNKNOWN
     }
-    return describe_copy_size(now, copied, disks, stored) if copied else ()
+
+
+def copying_moves(now: Placement, moves: Placement) -> Placement:
+    """Return the moves that add a replica."""
+    return {key: new for key, new in moves.items() if set(new) - set(now[key])}
+
+
+def partition_size(key: TopicPartition, replicas: Replicas, disks: Mapping[int, LogDirs]) -> int | None:
+    """Return the size of a partition's largest replica, because the others may lag, or None if none is known."""
+    topic, index = key
+    held = (disks[broker].replica_bytes.get(topic, {}) for broker in replicas if broker in disks)
+    return max((sizes[index] for sizes in held if index in sizes), default=None)
 
 
 def describe_copy_size(
@@ -49,13 +57,11 @@ def describe_copy_size(
 ) -> tuple[str, ...]:
     """Return messages that say how much data each broker receives and whether it has enough disk space.
 
-    A partition's size is that of its largest replica, because the others may lag. `stored` holds the bytes per
-    broker.
+    `stored` holds the bytes per broker.
     """
     gained, lost = Counter[int](), Counter[int]()
-    for (topic, index), new in moves.items():
-        held = (disks[broker].replica_bytes.get(topic, {}) for broker in now[topic, index] if broker in disks)
-        size = max((sizes[index] for sizes in held if index in sizes), default=None)
+    for (topic, index), new in copying_moves(now, moves).items():
+        size = partition_size((topic, index), now[topic, index], disks)
         if size is None:
             return (f"The amount of data to copy is unknown: no broker reports the size of {topic}-{index}.",)
         gained.update(dict.fromkeys(sorted(set(new) - set(now[topic, index])), size))

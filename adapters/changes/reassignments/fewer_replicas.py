@@ -8,11 +8,10 @@ from typing import Final
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.guard import GuardName, GuardRefusal
 from ktui.adapters.changes.operation import PlanContext
-from ktui.adapters.changes.optional_reads import best_effort, unknown_to_none
+from ktui.adapters.changes.topics.configs import read_topic_values
 from ktui.adapters.changes.topics.warnings import min_isr_warning
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.cluster.min_isr import min_isr_strictness
-from ktui.adapters.common.errors import RequestError
 from ktui.adapters.common.formats import first_few
 from ktui.adapters.placement.model import Replicas
 
@@ -30,8 +29,7 @@ async def check_fewer_replicas(
             factors[topic] = min(len(replicas), factors.get(topic, len(replicas)))
     if not factors:
         return (), ()
-    reading = best_effort(_read_min_isrs(context.admin, factors), within_s=context.target.timeout_s)
-    min_isrs = unknown_to_none(await reading) or {}
+    min_isrs = await read_min_isrs(context.admin, factors)
     releases = [context.identity.release, *(broker.version for broker in context.snapshot.brokers)]
     is_strict = min_isr_strictness(releases)
     topics_by_warning: dict[str, list[str]] = {}
@@ -65,11 +63,8 @@ def _warnings(factor: int, min_isr: int | None, is_strict: bool | None) -> Itera
         yield "with one replica, a broker restart takes a partition offline, and a disk failure loses its records."
 
 
-async def _read_min_isrs(admin: AdminClient, topics: Collection[str]) -> dict[str, int]:
+async def read_min_isrs(admin: AdminClient, topics: Collection[str]) -> dict[str, int]:
     """Return the min ISR of each topic whose configs the principal may read."""
-    texts = {
-        topic: configs[_MIN_ISR].value or ""
-        for topic, configs in (await admin.client.configs_of_topics(list(topics), [_MIN_ISR])).items()
-        if not isinstance(configs, RequestError) and _MIN_ISR in configs
-    }
+    configs = await read_topic_values(admin, topics, (_MIN_ISR,))
+    texts = {topic: values.get(_MIN_ISR, "") for topic, values in configs.items()}
     return {topic: int(text) for topic, text in texts.items() if text.isdecimal()}

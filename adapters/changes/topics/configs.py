@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Collection, Mapping
+from collections.abc import Collection, Mapping, Sequence
 from dataclasses import replace
 from decimal import Decimal, InvalidOperation
 from functools import partial
@@ -11,7 +11,7 @@ from typing import Any, Final
 
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import ChangeSubject, SubjectKind
-from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort
+from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort, unknown_to_none
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.requests.broker_configs import describe_broker_configs
@@ -225,3 +225,19 @@ def humanize_config_value(key: str, value: str) -> str:
 def mask_secret_config(key: str, value: str, secret_keys: Collection[str]) -> str:
     """Return *** if the key is in `secret_keys` or its name suggests a secret, and otherwise the value."""
     return SECRET if key in secret_keys or _SECRET_KEY_PATTERN.search(key) else value
+
+
+async def read_topic_values(
+    admin: AdminClient, topics: Collection[str], keys: Sequence[str]
+) -> dict[str, dict[str, str]]:
+    """Return the effective values of these keys by topic, without those that cannot be read. It never fails."""
+    if not topics:
+        return {}
+    found = unknown_to_none(await best_effort(admin.client.configs_of_topics(sorted(topics), keys))) or {}
+    return {
+        topic: {
+            key: config.value for key, config in configs.items() if key in keys and config.value is not None
+        }
+        for topic, configs in found.items()
+        if isinstance(configs, Mapping)
+    }

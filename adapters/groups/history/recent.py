@@ -2,16 +2,35 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection
-from typing import Final
+from collections import Counter
+from collections.abc import Collection, Iterable, Mapping
+from itertools import pairwise
+from typing import Final, NamedTuple
 
 from ktui.adapters.client.client import KafkaClient
+from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.groups.history.model import GroupLog
 
-_RECENT_MS: Final = 15 * 60_000
+RECENT_MS: Final = 15 * 60_000
 """Flink commits only at checkpoints, which can be minutes apart."""
 _MAX_BYTES: Final = 8 << 20
 _READ_S: Final = 4.0
+_MIN_COMMITS: Final = 3
+_MANY_COMMITS: Final = 10
+"""So many commits come from a consumer even at irregular intervals, as when it commits after each batch."""
+_JITTER: Final = 1.5
+_SLACK_MS: Final = 1_000
+_MIN_SPAN_MS: Final = 2_000
+"""A shorter burst of commits shows no rhythm."""
+
+
+class CommitRhythm(NamedTuple):
+    """The timing of commits that still continue, in seconds."""
+
+    interval_s: float
+    age_s: float
+    overdue_in_s: float
+    """The time after which the consumer counts as stopped, unless it commits again."""
 
 
 async def read_recent_log(client: KafkaClient, group: str) -> GroupLog:
@@ -19,7 +38,7 @@ async def read_recent_log(client: KafkaClient, group: str) -> GroupLog:
     # Imported lazily, because the record decoders are slow to load and most commands do not need them.
     from ktui.adapters.groups.history.log_reader import ReadLimits, read_log_with
 
-    return await read_log_with(client, group, {}, ReadLimits(_MAX_BYTES, _READ_S), window_ms=_RECENT_MS)
+    return await read_log_with(client, group, {}, ReadLimits(_MAX_BYTES, _READ_S), window_ms=RECENT_MS)
 
 
 def recent_commit_age(log: GroupLog, topics: Collection[str]) -> float | None:
@@ -30,10 +49,49 @@ def recent_commit_age(log: GroupLog, topics: Collection[str]) -> float | None:
     return max(0, log.read_at - at_ms) / 1000 if at_ms > since_ms else None
 
 
+def commit_rhythm(
+    log: GroupLog, partitions: Iterable[TopicPartition], resets: Mapping[TopicPartition, Iterable[int]]
+) -> CommitRhythm | None:
+    """Return the rhythm of a consumer that commits one of the partitions regularly and is not overdue.
+
+    `resets` holds the offsets that are known to come from resets, each of which explains one commit.
+    """
+    since_ms = _window_start(log)
+    for key in partitions:
+        unmatched = Counter[int | None](resets.get(key, ()))
+        times = []
+        for commit in log.commits.get(key, ()):
+            if commit.at_ms <= since_ms or commit.offset is None:
+                continue
+            if unmatched[commit.offset]:
+                unmatched[commit.offset] -= 1
+            else:
+                times.append(commit.at_ms)
+        if (rhythm := _rhythm(times, log.read_at)) is not None:
+            return rhythm
+    return None
+
+
+def _rhythm(times: list[int], now_ms: int) -> CommitRhythm | None:
+    if len(times) < _MIN_COMMITS or times[-1] - times[0] < _MIN_SPAN_MS:
+        return None
+    is_many = len(times) >= _MANY_COMMITS
+    gaps = [
+        later - earlier for earlier, later in pairwise(times[-(_MANY_COMMITS if is_many else _MIN_COMMITS) :])
+    ]
+    if not is_many and max(gaps) > _JITTER * min(gaps):
+        return None
+    # An outage of the consumer would make the longest gap far longer than its interval.
+    interval_ms = sorted(gaps)[-2] if is_many else max(gaps)
+    age_ms = max(0, now_ms - times[-1])
+    left_ms = _JITTER * interval_ms + _SLACK_MS - age_ms
+    return CommitRhythm(interval_ms / 1000, age_ms / 1000, left_ms / 1000) if left_ms > 0 else None
+
+
 def covers_recent_commits(log: GroupLog) -> bool:
     """Return whether enough of the log was read to rule out a recent commit."""
     return log.reason is None or (log.whole_from is not None and log.whole_from <= _window_start(log))
 
 
 def _window_start(log: GroupLog) -> int:
-    return max([log.read_at - _RECENT_MS, *(generation.at_ms for generation in log.generations)])
+    return max([log.read_at - RECENT_MS, *(generation.at_ms for generation in log.generations)])

@@ -86,7 +86,7 @@ class ConfigCluster(AdminCluster):
             levels = {key: self._broker_values(broker, parent) for key, (parent, _) in _INHERITED.items()}
             levels["remote.storage.enable"] = [("remote.storage.enable", "false", _DEFAULT)]
             for key, value in self.configs[name].items():
-                levels[key].insert(0, (key, value, _TOPIC))
+                levels.setdefault(key, []).insert(0, (key, value, _TOPIC))
         elif not name:
             levels = {key: [(key, value, _CLUSTER)] for key, value in self.dynamic[""].items()}
         elif broker in self.silent_configs:

@@ -168,14 +168,14 @@ def _print_objections(plan: ChangePlan) -> None:
         print_error(f"note: this change would be blocked: {safe(refusal.sentence)}")
 
 
-def _print_harms(plan: ChangePlan) -> None:
+def print_harms(plan: ChangePlan) -> None:
     for harm in plan.harms:
         print_error(f"harm: {safe(harm.sentence)}")
 
 
 def _print_harms_to_confirm(plan: ChangePlan) -> None:
     """Print the harms of a plan that is not applied, and the confirmation that they would require."""
-    _print_harms(plan)
+    print_harms(plan)
     if plan.harms and not plan.refusals:
         print_error(f"note: a script must accept this with --confirm {_quoted_confirmation(plan)}")
 
@@ -211,7 +211,7 @@ async def obtain_confirmation(plan: ChangePlan, confirmed: str | None) -> str | 
     but there is no terminal, or if `--confirm` does not cover the harms.
     """
     confirmation = plan.confirmation
-    _print_harms(plan)
+    print_harms(plan)
     if confirmation.is_prompted and not plan.refusals and is_interactive():
         answer = await prompt_line("Continue? [y/N] ") or ""
         return confirmation.expected if answer.strip().lower() in ("y", "yes") else None
@@ -219,10 +219,7 @@ async def obtain_confirmation(plan: ChangePlan, confirmed: str | None) -> str | 
         return confirmation.expected
     is_confirmed = without_absent_harms(confirmed, confirmation) == confirmation.expected
     if plan.harms and not is_confirmed and (confirmed is not None or not is_interactive()):
-        raise GuardError(
-            GuardName.NAME,
-            f"Nothing was changed, because the harm was not confirmed. To accept it, run: {safe(plan.command)}",
-        )
+        raise unconfirmed_harm_error(plan.command)
     if confirmed is not None:
         return confirmed
     if not is_interactive():
@@ -236,6 +233,12 @@ async def obtain_confirmation(plan: ChangePlan, confirmed: str | None) -> str | 
     return await prompt_line(
         "\n".join([*lines, f"Type {safe(confirmation.expected)}{spaces_hint} to continue: "])
     )
+
+
+def unconfirmed_harm_error(command: str) -> GuardError:
+    """Return the refusal that names the command which accepts the harm."""
+    text = f"Nothing was changed, because the harm was not confirmed. To accept it, run: {safe(command)}"
+    return GuardError(GuardName.NAME, text)
 
 
 def check_confirmed_names(names: Sequence[str], confirmed: Sequence[str], noun: str) -> None:

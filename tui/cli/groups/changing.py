@@ -21,15 +21,27 @@ from ktui.adapters.changes.groups.reset_change import (
     reset_from_file,
 )
 from ktui.adapters.changes.groups.share_groups import restorable_offsets
+from ktui.adapters.changes.guard import GuardName
+from ktui.adapters.changes.outdated_plans import as_reviewed
 from ktui.adapters.changes.plan import ChangePlan
 from ktui.adapters.changes.registry import OPERATIONS_BY_NAME
+from ktui.adapters.changes.shell import format_ktui_command
 from ktui.adapters.changes.user_sources import planned_together
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.common.errors import GuardError
+from ktui.adapters.common.shell_words import Positional
 from ktui.adapters.live.oneshot import open_cluster
 from ktui.adapters.polling.scope import CHANGE
-from ktui.tui.cli.changes.change_command import is_given, parse_field_values
-from ktui.tui.cli.changes.run_change import execute_change, show_plan
+from ktui.tui.cli.changes.change_command import CONFIRMED, is_given, parse_field_values
+from ktui.tui.cli.changes.run_change import (
+    execute_change,
+    is_interactive,
+    obtain_confirmation,
+    print_harms,
+    show_plan,
+    unconfirmed_harm_error,
+)
 from ktui.tui.cli.exits import ExitCode, print_error, print_note, run_command
 from ktui.tui.cli.printing import print_change_result, print_lines
 from ktui.tui.exports.csv_table import looks_like_formula
@@ -43,10 +55,13 @@ def reset(target: ConnectionConfig, given: dict[str, Any]) -> None:
     """
     groups = tuple(dict.fromkeys(given.pop("groups")))
     exports, executes = given.pop("exports"), given.pop("executes")
+    confirmed = given.pop(CONFIRMED)
     if exports and not executes and not has_reset_target(given):
         run_command(lambda: export_offsets(target, groups, given["only"]))
     changes = build_resets(groups, **given)
-    run_command(lambda: reset_groups(target, changes, exports=exports, executes=executes))
+    run_command(
+        lambda: reset_groups(target, changes, exports=exports, executes=executes, confirmed=confirmed)
+    )
 
 
 def has_reset_target(given: Mapping[str, Any]) -> bool:
@@ -74,11 +89,16 @@ def build_resets(groups: Sequence[str], **given: Any) -> list[ResetOffsets]:
 
 
 async def reset_groups(
-    target: ConnectionConfig, changes: Sequence[ResetOffsets], *, exports: bool, executes: bool
+    target: ConnectionConfig,
+    changes: Sequence[ResetOffsets],
+    *,
+    exports: bool,
+    executes: bool,
+    confirmed: Sequence[str] = (),
 ) -> int:
     """Show, export or apply the resets one after another, and return the exit code.
 
-    If any reset would be blocked, none is applied.
+    If any reset would be blocked or has a harm that is not confirmed, none is applied.
     """
     async with open_cluster(target, for_change=True, scope=CHANGE) as cluster:
         await cluster.wait_until_reachable()
@@ -92,6 +112,9 @@ async def reset_groups(
         if executes:
             # The exported CSV must contain only offsets.
             print_result = print_error if exports else print_change_result
+            if not executor.is_dry_run and not any(plan.refusals for plan in plans):
+                command = _command_with_confirmations(target, plans, exports=exports)
+                plans = await _confirm_harms(plans, confirmed, command)
             return await _apply_plans(
                 executor, sorted(plans, key=lambda plan: not plan.refusals), print_result
             )
@@ -104,17 +127,51 @@ async def reset_groups(
         return max(codes)
 
 
+def _command_with_confirmations(
+    target: ConnectionConfig, plans: Sequence[ChangePlan], *, exports: bool
+) -> str:
+    """Return the command that resets all groups and accepts their harms."""
+    words = OPERATIONS_BY_NAME[plans[0].operation].command_args(plans[0].change)
+    at = next(index for index, word in enumerate(words) if isinstance(word, Positional))
+    groups = (Positional(plan.name) for plan in plans)
+    export = ("--export",) if exports else ()
+    confirmations = (
+        word for plan in plans if plan.harms for word in ("--confirm", plan.confirmation.expected)
+    )
+    return format_ktui_command((*words[:at], *groups, *words[at + 1 :], *export, *confirmations), target)
+
+
+async def _confirm_harms(
+    plans: Sequence[ChangePlan], confirmed: Sequence[str], command: str
+) -> list[ChangePlan]:
+    """Return the plans once all their harms are confirmed, so that no group is reset alone. Raises GuardError."""
+    pending = [plan for plan in plans if plan.harms and plan.confirmation.expected not in confirmed]
+    if not pending:
+        return list(plans)
+    if confirmed or not is_interactive():
+        for plan in pending:
+            print_harms(plan)
+        raise unconfirmed_harm_error(command)
+    for plan in pending:
+        if await obtain_confirmation(plan, None) != plan.confirmation.expected:
+            raise GuardError(GuardName.NAME, f"Nothing was changed: {safe(plan.name)} was not confirmed.")
+    return [as_reviewed(plan) for plan in plans]
+
+
 async def _apply_plans(
     executor: ChangeExecutor, plans: Sequence[ChangePlan], print_result: Callable[[str], None]
 ) -> int:
     """Apply the plans in order. After an error, stop and report the groups that were not changed.
 
-    The caller puts blocked plans first, so that the guards reject them before any request is sent.
+    The caller has had the harms confirmed. It puts blocked plans first, so that the guards reject them before
+    any request is sent.
     """
     codes, remaining = [], list(plans)
     try:
         while remaining:
-            codes.append(await execute_change(executor, remaining.pop(0), tells=print_result))
+            plan = remaining.pop(0)
+            typed = plan.confirmation.expected
+            codes.append(await execute_change(executor, plan, confirmed=typed, tells=print_result))
     finally:
         if remaining:
             print_error(f"not changed: {safe(', '.join(plan.name for plan in remaining))}")
@@ -122,12 +179,14 @@ async def _apply_plans(
 
 
 def _print_planned_offsets(plans: Sequence[ChangePlan], *, with_notes: bool) -> None:
-    """Print the offsets that the plans would commit as CSV, and optionally the plans' warnings."""
+    """Print the offsets that the plans would commit as CSV, and optionally the plans' warnings and harms."""
     by_group = {}
     for plan in plans:
         assert isinstance(plan.change, ResetOffsets)
         for warning in plan.warnings if with_notes else ():
             print_error(f"note: {safe(warning)}")
+        if with_notes:
+            print_harms(plan)
         by_group[plan.change.group] = plan.change.offsets
     _print_offsets(by_group)
 

@@ -130,6 +130,12 @@ reset = ChangeCommand(
             is_flag=True,
             help="Reset the offsets instead of only showing the plan.",
         ),
+        click.Option(
+            ["--confirm", CONFIRMED],
+            metavar="GROUP",
+            multiple=True,
+            help="Accept a predicted harm to this group without a prompt (repeatable).",
+        ),
     ),
 )
 group.add_command(reset)

@@ -116,11 +116,13 @@ def _show(plan: ChangePlan, *, as_json: bool) -> None:
         print_plan(plan, () if isinstance(plan.change, CancelBalance) else plan.change.moves)
 
 
-async def execute_run(executor: ChangeExecutor, plan: ChangePlan, *, as_json: bool = False) -> int:
+async def execute_run(
+    executor: ChangeExecutor, plan: ChangePlan, *, as_json: bool = False, confirmed: str | None = None
+) -> int:
     """Apply the plan of a batched run, showing its progress, and report the outcome."""
     for warning in plan.warnings:
         print_note(safe(warning))
-    typed = await obtain_confirmation(plan, None)
+    typed = await obtain_confirmation(plan, confirmed)
     with RunProgress(is_terminal=sys.stderr.isatty()) as progress:
         outcome = await executor.apply(plan, typed=typed, report=progress.report)
     return report_outcome(outcome, print_error if as_json else print_change_result)

@@ -21,6 +21,7 @@ from ktui.adapters.changes.reassignments.request import (
     ReassignmentRequest,
     parse_partitions,
 )
+from ktui.adapters.changes.shell import format_ktui_command, with_confirmation
 from ktui.adapters.changes.topic_checks import require_topic
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.types import TopicPartition
@@ -49,7 +50,11 @@ def handle_elect(target: ConnectionConfig, given: dict[str, Any]) -> None:
 def handle_cancel(target: ConnectionConfig, given: dict[str, Any]) -> None:
     """Run `ktui partition cancel` with the parsed options, and exit the process."""
     named = _partition_args(given, "--all")
-    run_command(lambda: cancel(target, named, allows_unclean=bool(given.get("allows_unclean"))))
+    run_command(
+        lambda: cancel(
+            target, named, allows_unclean=bool(given.get("allows_unclean")), confirmed=given.get(CONFIRMED)
+        )
+    )
 
 
 def _partition_args(given: dict[str, Any], all_flag: str) -> tuple[str, ...]:
@@ -97,6 +102,7 @@ def handle_reassign(target: ConnectionConfig, given: dict[str, Any]) -> None:
             waits=waits,
             moves_per_broker=change.moves_per_broker,
             ignores_min_isr=given.get("ignore_min_isr", False),
+            confirmed=given.get(CONFIRMED),
         )
     )
 
@@ -110,6 +116,7 @@ async def reassign(
     waits: bool,
     moves_per_broker: int | None = None,
     ignores_min_isr: bool = False,
+    confirmed: str | None = None,
 ) -> int:
     """Show the reassignment plan, or start the reassignment if `is_real` is set. With `waits`, wait until it
     finishes.
@@ -141,15 +148,42 @@ async def reassign(
                 return await show_plan(
                     cluster.operator, change, then="add --execute to start the reassignment."
                 )
+            plan = await operator.plan(change)
+            if plan.harms:
+                words = with_confirmation(_typed_args(wanted, change), plan.confirmation.expected)
+                plan = replace(plan, command=format_ktui_command(words, target))
             if moves_per_broker is not None and not operator.is_dry_run:
-                return await execute_run(operator, await operator.plan(change))
-            return await execute_change(cluster.operator, change, tells_moves=True)
+                return await execute_run(operator, plan, confirmed=confirmed)
+            return await execute_change(operator, plan, confirmed=confirmed, tells_moves=True)
         except NothingToDoError as nothing:
             print_message(str(nothing))
             return ExitCode.DONE
 
 
-async def cancel(target: ConnectionConfig, named: Sequence[str], *, allows_unclean: bool = False) -> int:
+def _typed_args(wanted: ReassignmentRequest, change: Reassign) -> tuple[str, ...]:
+    """Return the command as the user gave it. A plan's own command lists the moves, and does not check a drain."""
+    values = (
+        ("--replication-factor", wanted.factor),
+        ("--from-broker", wanted.from_broker),
+        ("--reassignment-json-file", wanted.file),
+        *(("--assignment", move) for move in wanted.moves),
+        *(("--topic", topic) for topic in wanted.topics),
+        ("--throttle", change.throttle),
+        ("--max-moves", change.moves_per_broker),
+        ("--limit", f"{100 * wanted.limit:g}" if wanted.has_limit else None),
+    )
+    flags = (("--ignore-min-isr", change.ignores_min_isr), ("--no-wait", not change.waits))
+    options = (word for option, value in values if value is not None for word in (option, str(value)))
+    return ("partition", "reassign", *options, *(flag for flag, is_set in flags if is_set), "--execute")
+
+
+async def cancel(
+    target: ConnectionConfig,
+    named: Sequence[str],
+    *,
+    allows_unclean: bool = False,
+    confirmed: str | None = None,
+) -> int:
     """Cancel the reassignments of the named partitions, or all running reassignments if none is named."""
     requested = parse_partitions(named)
     async with open_cluster(target, for_change=True) as cluster:
@@ -164,7 +198,7 @@ async def cancel(target: ConnectionConfig, named: Sequence[str], *, allows_uncle
             print_message("No reassignments are running.")
             return ExitCode.DONE
         return await execute_change(
-            cluster.operator, CancelReassignment(chosen, allows_unclean=allows_unclean)
+            cluster.operator, CancelReassignment(chosen, allows_unclean=allows_unclean), confirmed=confirmed
         )
 
 

@@ -83,6 +83,11 @@ def _list_partitions(target: ConnectionConfig, *, as_json: bool, as_csv: bool, *
     run_command(lambda: list_partitions(target, wanted, as_json=as_json, as_csv=as_csv))
 
 
+def _confirm_option() -> click.Option:
+    text = "Accept a predicted harm without a prompt, by repeating the text that ktui asks for."
+    return click.Option(["--confirm", CONFIRMED], metavar="TEXT", help=text)
+
+
 elect = ChangeCommand(
     "elect",
     "elect-leaders",
@@ -135,6 +140,7 @@ reassign = ChangeCommand(
             help="Start the reassignment instead of only showing the plan.",
         ),
         click.Option(["--no-wait"], is_flag=True, help="Do not wait for the reassignment to finish."),
+        _confirm_option(),
     ),
 )
 partition.add_command(reassign)
@@ -209,5 +215,6 @@ cancel = ChangeCommand(
     The partitions stay on their original brokers.
     """,
     runs="partitions.changing.handle_cancel",
+    besides=(_confirm_option(),),
 )
 partition.add_command(cancel)

@@ -13,9 +13,9 @@ from typing import Final
 
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.guard import GuardName, GuardRefusal
-from ktui.adapters.changes.optional_reads import best_effort, unknown_to_none
 from ktui.adapters.changes.preconditions import Findings
 from ktui.adapters.changes.reassignments.batched.verdicts import name_partitions
+from ktui.adapters.changes.topics.configs import read_topic_values
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.cluster.model import Mode
 from ktui.adapters.common.suggestions import STATUS
@@ -86,9 +86,5 @@ async def _guarded_topics(admin: AdminClient, topics: Collection[str]) -> set[st
     """Return the topics for which the controller is known to refuse an unclean cancellation."""
     if (await admin.identity()).mode is not Mode.KRAFT:
         return set()
-    reading = admin.client.configs_of_topics(sorted(topics), [_UNCLEAN])
-    return {
-        topic
-        for topic, configs in (unknown_to_none(await best_effort(reading)) or {}).items()
-        if isinstance(configs, Mapping) and _UNCLEAN in configs and configs[_UNCLEAN].value == "false"
-    }
+    configs = await read_topic_values(admin, topics, (_UNCLEAN,))
+    return {topic for topic, values in configs.items() if values.get(_UNCLEAN) == "false"}

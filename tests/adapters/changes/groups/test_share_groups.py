@@ -64,7 +64,8 @@ async def test_share_group_reset_by_time_or_from_a_file_caps_the_new_offsets_at_
 ) -> None:
     operator = operator_of()
 
-    assert (await operator.apply(await operator.plan(change), typed="yes")).is_done
+    plan = await operator.plan(change)
+    assert (await operator.apply(plan, typed=plan.confirmation.expected)).is_done
 
     assert groups.offsets["billing"] == offsets
     assert [api for api, _ in groups.admin.link.changes] == [ApiKey.ALTER_SHARE_GROUP_OFFSETS]

@@ -72,7 +72,7 @@ async def test_every_offset_reset_mode_commits_the_requested_offsets_clamped_to_
     assert [move.before for move in plan.change.moves] == [3, 4]
     assert stage.admin.link.changes == []
     assert plan.facts[0] == f"orders 0   3 → {after[0]}   new lag {10 - after[0]}"
-    outcome = await stage.operator.apply(plan, typed="yes")
+    outcome = await stage.operator.apply(plan, typed=plan.confirmation.expected)
     assert outcome.sentence.startswith("Reset the offsets of billing in 2 partitions")
     assert tuple(stage.offsets.values()) == after
 

@@ -635,13 +635,19 @@ async def test_rollback_omits_the_replicas_that_are_still_being_added(operator, 
     ],
 )
 def test_plan_has_only_the_warnings_that_apply(new, options, running, expected) -> None:
-    warnings = reassign._plan_warnings(Reassign({ORDERS: new}, **options), {ORDERS: (1, 2)}, running, None)
+    change, current = Reassign({ORDERS: new}, **options), {ORDERS: (1, 2)}
+    warnings = (
+        *reassign._full_speed_warnings(change, current),
+        *reassign._plan_warnings(change, current, running, None),
+    )
     assert all(part in text for part, text in zip(expected, warnings, strict=True))
 
 
 def test_plan_names_only_its_own_offline_partitions() -> None:
     rows = [partition(index, [1, 2, 3], isr) for index, isr in enumerate(([], [1], [1, 2], [1, 2, 3], []))]
-    (warning,) = reassign._offline_warnings(many_moves(4), kraft([topic("orders", rows)]).topics)
+    (warning,) = reassign._offline_warnings(
+        reassign._offline_partitions(many_moves(4), kraft([topic("orders", rows)]).topics)
+    )
     assert ": orders-0." in warning
 
 

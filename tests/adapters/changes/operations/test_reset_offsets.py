@@ -10,6 +10,7 @@ from unittest.mock import AsyncMock, Mock
 
 import pytest
 
+from ktui.adapters.changes.groups.recent_commits import Committers
 from ktui.adapters.changes.groups.reset_change import ResetOffsets, ResetTarget
 from ktui.adapters.changes.operations.reset_offsets import ResetOffsetsOperation
 from ktui.adapters.client.connections.codec import ApiKey
@@ -183,7 +184,8 @@ async def test_only_a_consumer_group_is_checked_for_clients_that_undo_the_reset(
 ) -> None:
     stage.groups.types["billing"] = kind
     monkeypatch.setattr(
-        f"{OPERATION.__module__}.overwrite_warnings", AsyncMock(return_value=("Still committing.",))
+        f"{OPERATION.__module__}.read_committers",
+        AsyncMock(return_value=Committers(None, ("Still committing.",))),
     )
     assert ("Still committing." in await stage.warnings(LATEST)) == (kind == "classic")
 

@@ -9,6 +9,7 @@ import pytest
 
 from ktui.adapters.changes.operations.unregister_broker import (
     UnregisterBroker,
+    _offline_partitions,
     _offline_warnings,
     _plan_warnings,
 )
@@ -32,9 +33,9 @@ def test_only_the_offline_partitions_of_the_broker_are_named() -> None:
     topics = kraft(
         [topic("a", [partition(0, [9], []), partition(1, [8], []), partition(2, [1, 7], [1])])]
     ).topics
-    (warning,) = _offline_warnings(9, topics)
+    (warning,) = _offline_warnings(9, _offline_partitions(9, topics))
     assert ": a-0." in warning
-    assert not list(_offline_warnings(7, topics))
+    assert not list(_offline_warnings(7, _offline_partitions(7, topics)))
 
 
 @pytest.mark.parametrize(

@@ -1,0 +1,170 @@
+"""The harms of offset resets, each beside the harmless reset that looks most like it."""
+
+from __future__ import annotations
+
+import time
+from array import array
+from contextlib import asynccontextmanager
+from types import SimpleNamespace
+from unittest.mock import AsyncMock
+
+import pytest
+
+from ktui.adapters.changes.executor import ChangeExecutor
+from ktui.adapters.changes.groups import recent_commits
+from ktui.adapters.changes.groups.reset_change import ResetOffsets, ResetTarget, reset_from_file
+from ktui.adapters.changes.harms import HarmKind
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
+from ktui.adapters.changes.outdated_plans import as_reviewed
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.cluster.topic_names import OFFSETS_TOPIC
+from ktui.adapters.common.errors import GuardError
+from ktui.adapters.groups.history.commits import Commits
+from ktui.adapters.groups.history.model import Generation, GroupLog
+from ktui.tui.cli.changes import run_change
+from ktui.tui.cli.groups import changing
+from tests.adapters.changes.groups.sample_commits import NOW
+from tests.support.clusters.admin_cluster import AdminCluster
+
+ORDERS = ("orders", 0)
+EARLIEST = ResetOffsets("job", ResetTarget.EARLIEST)
+HOUR_MS = 3_600_000
+
+
+@pytest.fixture
+def cluster() -> AdminCluster:
+    cluster = AdminCluster()
+    cluster.create("orders")[0].append_at(*[1_000] * 100)
+    cluster.groups = {"job": {ORDERS: 40}, "done": {ORDERS: 100}, "other": {ORDERS: 10}}
+    return cluster
+
+
+@pytest.fixture
+def executor(cluster, paths) -> ChangeExecutor:
+    return ChangeExecutor(BrokerAdmin(cluster.pool), ConnectionConfig(), paths=paths)
+
+
+@pytest.fixture
+def committed(cluster, monkeypatch):
+    """Return a function that sets the ages of the group's logged commits."""
+
+    def committed(ages_s, offsets=None, key=ORDERS, **fields) -> None:
+        times = array("q", [NOW - int(age * 1000) for age in ages_s])
+        commits = {key: Commits(times, array("q", offsets or [40] * len(times)))} if times else {}
+        log = GroupLog("job", commits, read_at=NOW, **fields)
+        monkeypatch.setattr(recent_commits, "read_recent_log", AsyncMock(return_value=log))
+
+    cluster.create(OFFSETS_TOPIC)
+    committed(())
+    return committed
+
+
+@pytest.mark.parametrize(
+    ("change", "skipped"),
+    [
+        (ResetOffsets("job", ResetTarget.OFFSET, 455), 60),
+        (reset_from_file("job", "a.csv", {ORDERS: 101}), 60),
+        (ResetOffsets("new", ResetTarget.OFFSET, 455, (("orders", None),)), 100),
+        (ResetOffsets("done", ResetTarget.OFFSET, 455), None),
+        (ResetOffsets("job", ResetTarget.OFFSET, 100), None),
+        (ResetOffsets("job", ResetTarget.OFFSET, 0), None),
+        (ResetOffsets("job", ResetTarget.SHIFT, 455), None),
+        (ResetOffsets("job", ResetTarget.LATEST), None),
+    ],
+)
+async def test_target_past_the_end_is_a_harm_if_it_skips_unread_records(executor, change, skipped):
+    harms = (await executor.plan(change)).harms
+    assert [f"up to {skipped} records" in harm.sentence for harm in harms] == [True] * bool(skipped)
+
+
+@pytest.mark.parametrize("hours", [-1, 1])
+async def test_time_after_the_last_record_is_a_harm_only_in_the_future(executor, hours):
+    change = ResetOffsets("job", ResetTarget.TIME, int(time.time() * 1000) + hours * HOUR_MS)
+    assert [harm.kind for harm in (await executor.plan(change)).harms] == [HarmKind.SKIP_RECORDS] * (
+        hours > 0
+    )
+
+
+@pytest.mark.parametrize(
+    ("ages_s", "fields", "is_harm"),
+    [
+        ((11, 6, 1), {}, True),
+        ((800, 500, 200), {}, True),
+        ((90, 89, 70, 69, 50, 41, 40, 20, 3, 2), {}, True),
+        ((1,), {}, False),
+        ((6, 1), {}, False),
+        ((20, 15, 10), {}, False),
+        ((300, 20, 5), {}, False),
+        ((0.3, 0.2, 0.1), {}, False),
+        ((800, *range(30, 20, -1)), {}, False),
+        ((800, *range(29, 20, -1)), {}, False),
+        ((11, 6, 1), {"generations": (Generation(NOW - 500, 2, ()),)}, False),
+        ((11, 6, 1), {"key": ("orders", 1)}, False),
+        ((), {"reason": "denied"}, False),
+    ],
+)
+async def test_reset_is_a_harm_only_while_regular_commits_continue(
+    executor, committed, ages_s, fields, is_harm
+):
+    committed(ages_s, **fields)
+    harms = (await executor.plan(EARLIEST)).harms
+    assert [harm.kind for harm in harms] == [HarmKind.CONFLICT_WITH_CONSUMER] * is_harm
+
+
+async def test_loop_of_own_resets_is_not_taken_for_a_consumer(executor, committed, paths):
+    for _ in range(3):
+        await executor.apply(await executor.plan(ResetOffsets("job", ResetTarget.SHIFT, 1)), typed="yes")
+    with paths.audit.open("a") as file:
+        file.write('{"operation":"reset-offsets","pha')
+    committed((11, 6, 1), (41, 42, 43))
+    assert not (await executor.plan(EARLIEST)).harms
+    committed((26, 21, 16, 11, 6, 1), (41, 42, 43, 43, 43, 43))
+    assert (await executor.plan(EARLIEST)).harms
+
+
+async def test_commits_that_become_regular_during_the_review_stop_the_reset(executor, committed):
+    committed((1,))
+    plan = await executor.plan(EARLIEST)
+    committed((11, 6, 1))
+    with pytest.raises(GuardError, match="a harm has appeared"):
+        await executor.apply(as_reviewed(plan), typed="yes")
+
+
+@pytest.fixture
+def reset_all(cluster, executor, monkeypatch):
+    """Return a function that runs one command for three groups, of which the first has no harm."""
+
+    @asynccontextmanager
+    async def open_cluster(*_, **__):
+        yield SimpleNamespace(operator=executor, wait_until_reachable=AsyncMock())
+
+    monkeypatch.setattr(changing, "open_cluster", open_cluster)
+    cluster.groups["done"][ORDERS] = 200
+    changes = [ResetOffsets(group, ResetTarget.OFFSET, 455) for group in ("done", "job", "other")]
+    return lambda *confirmed: changing.reset_groups(
+        ConnectionConfig(), changes, exports=False, executes=True, confirmed=confirmed
+    )
+
+
+def offsets(cluster: AdminCluster) -> list[int]:
+    return [cluster.groups[group][ORDERS] for group in ("done", "job", "other")]
+
+
+@pytest.mark.parametrize("confirmed", [(), ("job",), ("done", "other")])
+async def test_command_resets_no_group_until_every_harm_is_confirmed(cluster, reset_all, confirmed):
+    with pytest.raises(GuardError, match=r"done\sjob\sother\s.*--confirm\sjob\s--confirm\sother"):
+        await reset_all(*confirmed)
+    assert offsets(cluster) == [200, 40, 10]
+    assert await reset_all("job", "other") == 0
+    assert offsets(cluster) == [100, 100, 100]
+
+
+async def test_command_prompts_for_every_harm_before_the_first_reset(cluster, reset_all, monkeypatch):
+    for module in (changing, run_change):
+        monkeypatch.setattr(module, "is_interactive", lambda: True)
+    monkeypatch.setattr(run_change, "prompt_line", AsyncMock(side_effect=["job", "no", "job", "other"]))
+    with pytest.raises(GuardError, match="other was not confirmed"):
+        await reset_all()
+    assert offsets(cluster) == [200, 40, 10]
+    assert await reset_all() == 0
+    assert offsets(cluster) == [100, 100, 100]
