@@ -213,7 +213,7 @@ async def _offsets_at_time(reader: PartitionReader, at_ms: int, ends: Sequence[i
     try:
         results = all_values(await TimeLookup.for_reader(reader).find(keys, at_ms))
     except InconclusiveLookupError as error:
-        raise AdapterError(f"No backup was written: {error}. Omit --from to back up all records.") from None
+        raise AdapterError(f"{error}. Omit --from to back up all records.") from None
     return [offset_or_end(results[key], end) for key, end in zip(keys, ends, strict=True)]
 
 

@@ -37,8 +37,8 @@ _PARTITION_BYTES: Final = 1 << 20
 _STALL_PAUSE_S: Final = 0.2
 _MAX_EXTRA_PASSES: Final = 8
 _OUTRUN: Final = (
-    "keys may be missing, because compaction replaces records faster than the backup reads them; raise the rate limit or "
-    "min.compaction.lag.ms"
+    "keys may be missing, because compaction replaces records faster than the backup reads them; raise the rate "
+    "limit or min.compaction.lag.ms"
 )
 _CODECS: Final = ("uncompressed", "gzip", "snappy", "lz4", "zstd")
 

@@ -6,7 +6,6 @@ import errno
 import hashlib
 import os
 import shutil
-import tempfile
 from collections.abc import Sequence
 from contextlib import suppress
 from pathlib import Path
@@ -34,7 +33,6 @@ from ktui.adapters.common.partial_files import PartialFile
 RESERVED_BYTES: Final = 64 << 20
 """The space that a backup leaves free, because a broker may share the disk."""
 _FLUSH_BYTES: Final = 1 << 20
-_MAX_NAME_LENGTH: Final = 50
 
 
 class BackupWriter:
@@ -51,9 +49,7 @@ class BackupWriter:
         self._reserved_bytes = reserved_bytes
         self.file_end: FileEnd | None = None
         """The means to replace the trailer, once the file is finished."""
-        descriptor, name = tempfile.mkstemp(".partial", f"{path.name[:_MAX_NAME_LENGTH]}.", path.parent)
-        self._temporary = Path(name)
-        self._partial = PartialFile(self._temporary)
+        descriptor, self._partial = PartialFile.beside(path)
         self._file = os.fdopen(descriptor, "wb")
 
     def write(self, partition: int, records: Sequence[RawRecord]) -> None:
@@ -90,7 +86,7 @@ class BackupWriter:
         os.fsync(self._file.fileno())
         size = self._file.tell()
         self._file.close()
-        rename_to_new(self._temporary, path)
+        rename_to_new(self._partial.path, path)
         return size
 
     def close(self) -> None:
@@ -106,7 +102,7 @@ class BackupWriter:
         self._buffer.clear()
 
     def _write_compressed(self, data: bytes) -> None:
-        if shutil.disk_usage(self._temporary).free < self._reserved_bytes:
+        if shutil.disk_usage(self._partial.path).free < self._reserved_bytes:
             raise OSError(
                 errno.ENOSPC, f"less than {format_limit(self._reserved_bytes)} of disk space is left"
             )

@@ -25,6 +25,7 @@ from ktui.adapters.backups.verification import Progress, verify_backup
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.audit import default_state_directory
 from ktui.adapters.changes.disputes import describe_on_all_brokers
+from ktui.adapters.changes.evidence import with_message
 from ktui.adapters.changes.guard import GuardName, GuardRefusal
 from ktui.adapters.changes.operation import ApplyContext, PlanContext
 from ktui.adapters.changes.optional_reads import best_effort, unknown_to_none
@@ -59,7 +60,12 @@ async def back_up_by_name(
     topic = undisputed(await describe_on_all_brokers(admin, name))
     if topic_id is not None and topic.id != topic_id:
         raise topic_recreated_error(name, topic_id, topic)
-    return await _back_up(admin, topic, options, progress)
+    try:
+        return await _back_up(admin, topic, options, progress)
+    except (GuardError, ConfigError):
+        raise
+    except AdapterError as error:
+        raise with_message(error, f"No backup was written: {error}") from error
 
 
 async def _back_up(

@@ -6,24 +6,28 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Final
 
+_MAX_NAME_LENGTH: Final = 50
 _PARTIAL: Final[set[Path]] = set()
 
 
 class PartialFile:
-    """A file that was just created, and that is removed at exit unless `keep` is called first."""
+    """A file with a temporary name, which is removed at exit unless it has been renamed."""
 
     def __init__(self, path: Path) -> None:
-        self._path = path.absolute()
-        _PARTIAL.add(self._path)
+        self.path = path.absolute()
+        _PARTIAL.add(self.path)
 
-    def keep(self) -> None:
-        """Mark the file as finished."""
-        _PARTIAL.discard(self._path)
+    @staticmethod
+    def beside(final: Path) -> tuple[int, PartialFile]:
+        """Create a private file whose name shows that it is unfinished, and return its descriptor. Raises OSError."""
+        import tempfile  # Every command loads this module.
+
+        descriptor, name = tempfile.mkstemp(".partial", f"{final.name[:_MAX_NAME_LENGTH]}.", final.parent)
+        return descriptor, PartialFile(Path(name))
 
     def remove(self) -> None:
-        """Remove the file unless it is finished, ignoring errors."""
-        if self._path in _PARTIAL:
-            _remove(self._path)
+        """Remove the file if it still has its temporary name, ignoring errors."""
+        _remove(self.path)
 
 
 def remove_partial_files() -> None:

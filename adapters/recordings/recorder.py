@@ -194,6 +194,9 @@ class Recorder:
             if self._pending and not self._needs_chapter:
                 self._write_frame(self._clock())
                 self._file.sync()
+        except OSError as error:
+            self._failed = error.strerror or str(error)
+            raise
         finally:
             self._needs_chapter = True  # updates may still arrive
             self._file.close()

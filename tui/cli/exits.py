@@ -130,9 +130,10 @@ def _with_suggestion(error: AdapterError) -> str:
 def report_internal_error(error: Exception) -> ExitCode:
     """Write a crash report for an unexpected error, print a short notice and return the exit code.
 
-    A full disk and an upgrade under the running process are not bugs, so they get only an error message.
+    A full disk, a limit on file size and an upgrade under the running process are not bugs, so they get only an
+    error message.
     """
-    if isinstance(error, OSError) and error.errno in (errno.ENOSPC, errno.EDQUOT):
+    if isinstance(error, OSError) and error.errno in (errno.ENOSPC, errno.EDQUOT, errno.EFBIG):
         print_error(f"cannot write the output: {error.strerror}")
         return ExitCode.NO_CONNECTION
     if was_replaced():

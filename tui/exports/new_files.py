@@ -2,24 +2,18 @@
 
 from __future__ import annotations
 
+import errno
 import os
 from collections.abc import Iterable, Iterator, Mapping
 from contextlib import AbstractContextManager, contextmanager
 from pathlib import Path
 from typing import TextIO
 
+from ktui.adapters.common.atomic_file import rename_to_new
 from ktui.adapters.common.last_attempt import LastAttempt
 from ktui.adapters.common.partial_files import PartialFile
 from ktui.adapters.common.running_work import RunningWork, track
 from ktui.tui.text.sanitise import safe
-
-
-def open_private(path: str, flags: int) -> int:
-    """Open a file that only its owner can read, because exports can hold records, configs and ACLs.
-
-    Pass this function to `open` as its `opener`.
-    """
-    return os.open(path, flags, 0o600)
 
 
 def last_export() -> LastAttempt:
@@ -37,15 +31,21 @@ def track_export(path: Path) -> AbstractContextManager[RunningWork]:
 
 @contextmanager
 def new_export(path: Path) -> Iterator[TextIO]:
-    """Create an export's file, which is removed unless the block completes. Raises OSError, also if it exists."""
+    """Create an export's file, which gets its name only if the block completes. Raises OSError, also if it exists.
+
+    Only its owner can read it, because exports can hold records, configs and ACLs.
+    """
     with track_export(path):
+        if os.path.lexists(path):
+            raise FileExistsError(errno.EEXIST, os.strerror(errno.EEXIST))
         # Not in a thread: that could create the file after a cancelled export has cleaned up.
-        file = open(path, "x", encoding="utf-8", errors="backslashreplace", newline="", opener=open_private)  # noqa: SIM115
-        partial = PartialFile(path)
+        descriptor, partial = PartialFile.beside(path)
         try:
-            with file:
+            with os.fdopen(descriptor, "w", encoding="utf-8", errors="backslashreplace", newline="") as file:
                 yield file
-            partial.keep()
+                file.flush()
+                os.fsync(descriptor)
+            rename_to_new(partial.path, path)
         finally:
             partial.remove()
 

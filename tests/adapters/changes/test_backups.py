@@ -19,9 +19,10 @@ from ktui.adapters.changes.plan import ChangeOutcome
 from ktui.adapters.changes.topic_spec import DeleteTopic
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.protocol.error_codes import ErrorCode
-from ktui.adapters.common.errors import ConnectionLostError, GuardError, RequestError
+from ktui.adapters.common.errors import AdapterError, ConnectionLostError, GuardError, RequestError
 from tests.adapters.changes.destructive.scenario import BACKUPS, Scenario, after_backup
 from tests.adapters.changes.in_memory_cluster import with_orders
+from tests.support.clusters.admin_cluster import AdminCluster
 from tests.support.clusters.wired_cluster import WiredCluster
 from tests.support.virtual_time import run_virtual
 
@@ -172,6 +173,17 @@ def test_topic_is_kept_if_every_address_leads_to_one_stale_broker(tmp_path, monk
             assert "orders" in cluster.topics
 
     run_virtual(delete(), monkeypatch)
+
+
+async def test_backup_that_fails_midway_says_that_no_file_was_kept(tmp_path):
+    cluster = AdminCluster()
+    (log,) = cluster.create("orders")
+    log.append([(b"key", b"value")])
+    cluster.denied.add("orders")
+    options = BackupOptions(tmp_path / "orders.gz", 1)
+    with pytest.raises(AdapterError, match=r"^No backup was written: "):
+        await back_up_by_name(BrokerAdmin(cluster.pool), "orders", options, lambda *_: None)
+    assert not list(tmp_path.glob("orders*"))
 
 
 def test_addresses_of_a_later_topic_are_checked_too(tmp_path, monkeypatch):

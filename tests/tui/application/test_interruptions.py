@@ -20,8 +20,8 @@ from tests.support.programs.terminal import ROOT, Terminal
 from tests.tui.application.interruptions import EXPORTS, SIGNALS, WAYS, leave, plan_example
 
 LONG_WORK = re.compile(
-    r"(?<!def )\b(track_backup|track_export|new_export|PartialFile|run_with_progress|terminal_progress)\("
-    r"|opener=open_private|running_work import .*\btrack\b"
+    r"(?<!def )\b(track_backup|track_export|new_export|PartialFile\.beside|run_with_progress|terminal_progress)\("
+    r"|running_work import .*\btrack\b"
 )
 """The calls that reveal long work: it is tracked, shows its progress, or writes an export."""
 COVERED = {
@@ -31,7 +31,7 @@ COVERED = {
     "adapters/changes/executor.py": 1,
     "tui/cli/changes/change_progress.py": 1,
     "tui/cli/topics/backup.py": 3,
-    "tui/exports/new_files.py": 5,
+    "tui/exports/new_files.py": 4,
     "tui/exports/table_file.py": 1,
     "tui/views/table_screen.py": 1,
     "tui/views/tail/export.py": 1,

@@ -14,6 +14,7 @@ from ktui.adapters.changes.operations.resume_balance import ResumeBalance
 from ktui.adapters.changes.plan import ChangePlan
 from ktui.adapters.changes.reassignments.balance_operation import copied_bytes, estimate_seconds
 from ktui.adapters.changes.reassignments.reassignment_file import format_reassignment_file
+from ktui.adapters.common.atomic_file import write_atomically
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.placement.model import BrokerUsage, Move
 from ktui.tui.cli.changes.drawing import print_disk_chart, print_drawing
@@ -98,9 +99,16 @@ def save_plan(path: Path, moves: Sequence[Move]) -> None:
                 f"Cannot save the plan to {path}: the file exists and is not a reassignment plan. Choose another "
                 "name. Nothing was changed."
             )
-        path.write_text(text, encoding="utf-8")
+        _write_whole(path, text)
     except OSError as error:
         raise ConfigError(f"Cannot save the plan to {path}: {error.strerror}. Nothing was changed.") from None
+
+
+def _write_whole(path: Path, text: str) -> None:
+    if path.exists() and not path.is_file():  # A pipe or a device cannot be replaced.
+        path.write_text(text, encoding="utf-8")
+    else:
+        write_atomically(path, text.encode())
 
 
 def _is_replaceable(path: Path) -> bool:

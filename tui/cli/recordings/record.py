@@ -17,7 +17,7 @@ from ktui.adapters.common.suggestions import unbroken
 from ktui.adapters.parsing.duration_text import format_exact_duration
 from ktui.adapters.parsing.sizes import parse_size_bytes
 from ktui.tui.cli.connect_option import connect_option, with_connect
-from ktui.tui.cli.exits import run_command, write_error
+from ktui.tui.cli.exits import ExitCode, run_command, write_error
 from ktui.tui.cli.help_pages import CliCommand
 from ktui.tui.cli.options import connection_options, require_address
 from ktui.tui.cli.param_types import Seconds
@@ -131,22 +131,29 @@ async def _run_recording(
     from ktui.adapters.recordings.session import recording_session
 
     started = time.monotonic()
+    reporter = _RecordingReporter(store)
     try:
         async with recording_session(target, store, name) as session:
             await session.connect()
             _print_timestamped(_start_message(session.snapshot, store, for_s))
-            reporter = _RecordingReporter(store)
             deadline = None if for_s is None else started + for_s
 
             def report_progress() -> None:
                 reporter.update(session.progress, session.error, has_given_up=session.has_given_up_login)
 
             await session.record(report_progress, until=deadline)
+        reporter.count_unwritten(session.progress)  # Closing writes the last frame.
     finally:
         store.close()
+        elapsed_s = time.monotonic() - started
+        if reporter.write_failure is not None:
+            lost = _format_duration(reporter.unwritten_s) if store.size else "all"
+            _print_timestamped(
+                f"{lost} of {_format_duration(elapsed_s)} was not saved: {reporter.write_failure}"
+            )
         if store.size:
-            _print_timestamped(_end_message(store, time.monotonic() - started))
-    return 0
+            _print_timestamped(_end_message(store, elapsed_s - reporter.unwritten_s))
+    return ExitCode.DONE if reporter.write_failure is None else ExitCode.NO_CONNECTION
 
 
 class _RecordingReporter:
@@ -157,9 +164,22 @@ class _RecordingReporter:
         self._reported_at = time.monotonic()
         self._error: str | None = None
         self._has_given_up = False
+        self._counted_at = time.monotonic()
+        self.unwritten_s = 0.0
+        self.write_failure: str | None = None
+        """The latest reason why a write failed, even if later ones have succeeded."""
+
+    def count_unwritten(self, progress: RecorderProgress) -> None:
+        """Count the time since the last call as lost if its write has failed."""
+        now = time.monotonic()
+        if progress.failed:
+            self.unwritten_s += now - self._counted_at
+            self.write_failure = progress.failed
+        self._counted_at = now
 
     def update(self, progress: RecorderProgress, error: str | None, *, has_given_up: bool = False) -> None:
         """Print any change in the error state, and the size if a report is due. Called once per second."""
+        self.count_unwritten(progress)
         current_error = f"cannot write the recording: {progress.failed}" if progress.failed else error
         if (current_error is None) is not (self._error is None):
             _print_timestamped(f"{current_error}; retrying" if current_error else "recording resumed")
@@ -190,12 +210,16 @@ def _start_message(snapshot: ClusterSnapshot, store: RecordingStore, for_s: floa
 
 def _end_message(store: RecordingStore, seconds: float) -> str:
     """Return the message that gives the recording's duration and size, and the command to replay it."""
-    minutes, rest = divmod(int(seconds), 60)
-    hours, minutes = divmod(minutes, 60)
     return (
-        f"recorded for {hours}:{minutes:02}:{rest:02} to {store.path} ({format_size(store.size)}). Play it "
+        f"recorded for {_format_duration(seconds)} to {store.path} ({format_size(store.size)}). Play it "
         "with: " + unbroken(f"ktui replay {shlex.quote(str(store.path))}")
     )
+
+
+def _format_duration(seconds: float) -> str:
+    minutes, rest = divmod(int(seconds), 60)
+    hours, minutes = divmod(minutes, 60)
+    return f"{hours}:{minutes:02}:{rest:02}"
 
 
 def _print_timestamped(message: str) -> None:
