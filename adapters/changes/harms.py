@@ -29,6 +29,9 @@ class HarmKind(StrEnum):
     LOSE_RECORDS = "lose-records"
     STOP_WRITES = "stop-writes"
     CUT_OFF_CLIENTS = "cut-off-clients"
+    OPEN_ACCESS = "open-access"
+    LOCK_OUT_BROKERS = "lock-out-brokers"
+    LOCK_OUT_YOURSELF = "lock-out-yourself"
     SET_UNKNOWN_CONFIG = "set-unknown-config"
     SPLIT_KEYS = "split-keys"
     SKIP_RECORDS = "skip-records"
@@ -43,7 +46,9 @@ class HarmKind(StrEnum):
         return f" and {self.value.replace('-', ' ')}"
 
 
-_ALWAYS_NAMED: Final[frozenset[HarmKind]] = frozenset({HarmKind.ELECT_EMPTY_REPLICAS})
+_ALWAYS_NAMED: Final[frozenset[HarmKind]] = frozenset(
+    {HarmKind.ELECT_EMPTY_REPLICAS, HarmKind.LOCK_OUT_BROKERS, HarmKind.LOCK_OUT_YOURSELF}
+)
 """The harms that cannot be undone with ktui, so that a name which a script passes for a lesser harm is not enough."""
 
 

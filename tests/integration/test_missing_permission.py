@@ -160,7 +160,7 @@ def test_deleting_acls_is_refused_in_read_only_mode_or_with_the_wrong_confirmati
     before = described_acls(guarded)
     made = shell(guarded, "acl", "create", *words)
     assert (made.returncode, made.stdout) == (0, "Created 2 ACLs.\n"), made.stderr
-    assert "This is the first ACL on every Topic with the prefix team-" in made.stderr
+    assert "first ACL" not in made.stderr, "no topic has the prefix"
     requested = {
         ("User:alice", "ALLOW", operation, "team-", "*") for operation in ("READ", "DESCRIBE_CONFIGS")
     }
@@ -171,7 +171,9 @@ def test_deleting_acls_is_refused_in_read_only_mode_or_with_the_wrong_confirmati
     assert (again.returncode, "these ACLs already exist" in again.stderr) == (0, True)
     assert shell(guarded, "acl", "delete", *words, "--confirm", "User:bob").returncode == 3
     assert shell(guarded, "acl", "delete", *words, "--read-only", "--confirm", "User:alice").returncode == 3
-    gone = shell(guarded, "acl", "delete", *words, "--confirm", "User:alice")
+    # The ACLs hide the prefix from the caller, so ktui cannot see that it is unused.
+    assert shell(guarded, "acl", "delete", *words, "--confirm", "User:alice").returncode == 3
+    gone = shell(guarded, "acl", "delete", *words, "--confirm", "User:alice and open access")
     assert (gone.returncode, gone.stdout) == (0, "Deleted 2 ACLs.\n"), gone.stderr
     wait_until(lambda: described_acls(guarded) == before, SERVER_PATIENCE_S, "the rules are gone")
 

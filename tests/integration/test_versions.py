@@ -156,7 +156,7 @@ def test_producing_fails_after_a_deny_acl_is_created_and_succeeds_after_its_dele
     real.done("acl", "create", *rule)
     wait_until(lambda: f"on topic {topic}" in refusal(), WITHIN_S, "nobody may write")
     assert "User:ANONYMOUS" in real.done("acl", "list", "--topic", topic)
-    real.done("acl", "delete", *rule, "--confirm", "User:ANONYMOUS")
+    real.done("acl", "delete", *rule, "--confirm", "User:ANONYMOUS and open access")
     wait_until(lambda: not refusal(), WITHIN_S, "everybody may write")
 
 

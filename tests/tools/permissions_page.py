@@ -35,8 +35,8 @@ def _markdown_lines() -> Iterator[str]:
     yield ""
     yield "The ACLs below let a principal monitor the whole cluster, but not read records or make changes."
     yield ""
-    yield "**If your cluster sets `allow.everyone.if.no.acl.found=true`,** these ACLs lock out every client that"
-    yield "has no ACLs of its own. Create ACLs for those clients first."
+    yield "With `allow.everyone.if.no.acl.found=true`, resources without ACLs are already open to the principal."
+    yield "Run these commands only when you [close such a cluster](guide/access.md#close-an-open-cluster)."
     yield ""
     resources = (
         (ResourceKind.TOPIC, "--topic '*'"),

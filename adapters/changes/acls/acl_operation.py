@@ -38,6 +38,7 @@ class AclChangeOperation(Operation[R]):
     """The base class of the operations that create and delete ACLs."""
 
     fields = ACL_FIELDS
+    overlaps_checks = True
     did: ClassVar[str]
     """The past participle used in result messages, such as `created`."""
     unseen: ClassVar[str]

@@ -66,14 +66,10 @@ def distinct_principals(entries: Iterable[AclEntry]) -> tuple[str, ...]:
     return tuple(dict.fromkeys(entry.principal for entry in entries))
 
 
-def uncovered_resources(entries: Iterable[AclEntry], others: Collection[AclEntry]) -> Iterator[str]:
-    """Yield a description of each resource in `entries` that no ACL in `others` fully covers."""
-    descriptions = dict.fromkeys(
-        describe_acl_resource(entry)
-        for entry in entries
-        if not any(_covers_all(other, entry) for other in others)
-    )
-    yield from descriptions
+def uncovered_acls(entries: Iterable[AclEntry], others: Collection[AclEntry]) -> list[AclEntry]:
+    """Return one of `entries` for each resource that no ACL in `others` fully covers."""
+    by_resource = {(entry.kind, entry.name, entry.pattern): entry for entry in entries}
+    return [entry for entry in by_resource.values() if not any(_covers_all(other, entry) for other in others)]
 
 
 def _covers_all(other: AclEntry, entry: AclEntry) -> bool:

@@ -9,18 +9,18 @@ from ktui.adapters.acls.model import ANY_HOST, AclEntry
 from ktui.adapters.acls.requests.acls import create_acls
 from ktui.adapters.changes.acls.acl_fields import acl_command_args
 from ktui.adapters.changes.acls.acl_operation import AclChange, AclChangeOperation
-from ktui.adapters.changes.acls.broker_access import broker_access_warnings
 from ktui.adapters.changes.acls.entries import (
     acl_diff_lines,
     denial_warnings,
     distinct_principals,
     fetch_current_acls,
     kafka_acl_args,
-    uncovered_resources,
 )
+from ktui.adapters.changes.acls.forecast import forecast_acl_change
 from ktui.adapters.changes.acls.ineffective_acls import ineffective_acl_warnings
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import YES, DocumentedChange, PermissionTemplate, SubjectKind
+from ktui.adapters.changes.harms import HARM_CONFIRM_OPTION, HarmKind
 from ktui.adapters.changes.operation import PlanContext
 from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort
 from ktui.adapters.changes.plan import PlanDraft
@@ -51,6 +51,7 @@ class CreateAclsOperation(AclChangeOperation[CreateAcls]):
             "create ACLs", "acl create", PermissionTemplate(AclOperation.ALTER, SubjectKind.CLUSTER)
         ),
     )
+    confirm_option = HARM_CONFIRM_OPTION
     done = "given ACLs"
     did = "created"
     unseen = "The ACLs were accepted, but the queried broker does not report them yet."
@@ -69,8 +70,10 @@ class CreateAclsOperation(AclChangeOperation[CreateAcls]):
             raise NothingToDoError("Nothing was changed: these ACLs already exist.")
         names_hosts = any(entry.host != ANY_HOST for entry in new)
         has_cidr = await _supports_cidr(context.admin) if names_hosts else None
+        forecast, harm_check = await forecast_acl_change(context, existing, created=new)
+        reopens = HarmKind.OPEN_ACCESS.clause if forecast.is_undo_harmful else ""
         undo = "; ".join(
-            format_ktui_command(("acl", "delete", *args, "--confirm", principal), context.target)
+            format_ktui_command(("acl", "delete", *args, "--confirm", principal + reopens), context.target)
             for principal in distinct_principals(new)
             for args in acl_command_args(entry for entry in new if entry.principal == principal)
         )
@@ -78,7 +81,8 @@ class CreateAclsOperation(AclChangeOperation[CreateAcls]):
             CreateAcls(new, change.entries),
             request=f"CreateAcls: {counted(len(new), 'ACL')}",
             undo=undo,
-            warnings=tuple(_plan_warnings(new, existing, has_cidr)),
+            warnings=(*_plan_warnings(new, has_cidr), *forecast.warnings),
+            harm_checks=(harm_check,),
             facts=acl_diff_lines(new, "+"),
         )
 
@@ -99,18 +103,9 @@ async def _supports_cidr(admin: AdminClient) -> bool | None:
     return supports_cidr(metadata_version_text(level) if level else None, [infer_release(versions.ranges)])
 
 
-def _plan_warnings(
-    new: Sequence[AclEntry], existing: Sequence[AclEntry], has_cidr: bool | None
-) -> Iterator[str]:
-    """Yield warnings about ACLs that have no effect, are the first on their resource, or deny access."""
+def _plan_warnings(new: Sequence[AclEntry], has_cidr: bool | None) -> Iterator[str]:
+    """Yield warnings about ACLs that have no effect or deny access."""
     yield from dict.fromkeys(
         warning for entry in new for warning in ineffective_acl_warnings(entry, has_cidr=has_cidr)
     )
-    if resources := [*uncovered_resources(new, existing)]:
-        first = "This is the first ACL" if len(resources) == 1 else "These are the first ACLs"
-        yield (
-            f"{first} on {', '.join(resources)}. Clients that rely on allow.everyone.if.no.acl.found will "
-            "lose access, except super users."
-        )
     yield from denial_warnings(new)
-    yield from broker_access_warnings(existing, (*existing, *new))

@@ -9,14 +9,13 @@ from ktui.adapters.acls.model import AclEntry, Permission
 from ktui.adapters.acls.requests.acls import delete_acls
 from ktui.adapters.changes.acls.acl_fields import acl_command_args
 from ktui.adapters.changes.acls.acl_operation import AclChange, AclChangeOperation
-from ktui.adapters.changes.acls.broker_access import broker_access_warnings
 from ktui.adapters.changes.acls.entries import (
     acl_diff_lines,
     distinct_principals,
     fetch_current_acls,
     kafka_acl_args,
-    uncovered_resources,
 )
+from ktui.adapters.changes.acls.forecast import forecast_acl_change
 from ktui.adapters.changes.change import Confirmation, DocumentedChange, PermissionTemplate, SubjectKind
 from ktui.adapters.changes.operation import PlanContext
 from ktui.adapters.changes.plan import PlanDraft
@@ -81,14 +80,17 @@ class DeleteAclsOperation(AclChangeOperation[DeleteAcls]):
         missing = (
             f"This ACL does not exist: {entry.text}." for entry in change.entries if entry not in existing
         )
+        forecast, harm_check = await forecast_acl_change(context, existing, deleted=found)
         undo = "; ".join(
-            format_ktui_command(("acl", "create", *args), context.target) for args in acl_command_args(found)
+            format_ktui_command(("acl", "create", *args), context.target)
+            for args in (_confirmed_creations(found) if forecast.is_undo_harmful else acl_command_args(found))
         )
         return PlanDraft(
             DeleteAcls(found, change.entries),
             request=f"DeleteAcls: {counted(len(found), 'ACL')}",
             undo=undo,
-            warnings=(*missing, *_plan_warnings(found, existing)),
+            warnings=(*missing, *_plan_warnings(found), *forecast.warnings),
+            harm_checks=(harm_check,),
             facts=acl_diff_lines(found, "-"),
         )
 
@@ -110,14 +112,13 @@ def _check_acls_exist(change: DeleteAcls, existing: Sequence[AclEntry]) -> None:
         raise PreconditionError("NOT_FOUND", f"Nothing was deleted. This ACL does not exist: {missing.text}.")
 
 
-def _plan_warnings(entries: Sequence[AclEntry], existing: Sequence[AclEntry]) -> Iterator[str]:
-    """Warn about resources that will be left without ACLs, and about deleting Deny ACLs."""
-    remaining = [entry for entry in existing if entry not in entries]
-    if resources := ", ".join(uncovered_resources(entries, remaining)):
-        yield (
-            f"No ACLs will remain on {resources}. Depending on allow.everyone.if.no.acl.found, either "
-            "everyone or only super users will have access."
-        )
+def _confirmed_creations(entries: Sequence[AclEntry]) -> Iterator[tuple[str, ...]]:
+    """Yield the options that recreate the ACLs, and confirm that they are the first on their resource."""
+    for principal in distinct_principals(entries):
+        for args in acl_command_args(entry for entry in entries if entry.principal == principal):
+            yield (*args, "--confirm", principal)
+
+
+def _plan_warnings(entries: Sequence[AclEntry]) -> Iterator[str]:
     if any(entry.permission == Permission.DENY for entry in entries):
         yield "Deleting a Deny ACL restores any access that another ACL allows."
-    yield from broker_access_warnings(existing, remaining)

@@ -8,8 +8,6 @@ from unittest.mock import AsyncMock
 
 import pytest
 
-from ktui.adapters.acls.model import CLUSTER_NAME, AclEntry, AclPatternType, Permission, ResourceKind
-from ktui.adapters.changes.acls.broker_access import broker_access_warnings
 from ktui.adapters.changes.executor import ChangeExecutor
 from ktui.adapters.changes.guard import GuardName
 from ktui.adapters.changes.operation import ApplyContext
@@ -36,15 +34,6 @@ UNCLEAN = "unclean.leader.election.enable"
 ORDERS = ConfigOwner.topic("orders")
 LOWER = AlterConfig(ORDERS, {MIN_ISR: "1"})
 CANCEL = CancelReassignment({"orders": (0,)})
-BROKER = AclEntry(
-    "User:broker",
-    ResourceKind.CLUSTER,
-    CLUSTER_NAME,
-    AclPatternType.LITERAL,
-    "ClusterAction",
-    Permission.ALLOW,
-)
-MONITOR = replace(BROKER, principal="User:monitor", operation="Describe")
 
 
 @pytest.fixture(autouse=True)
@@ -253,23 +242,6 @@ async def test_plan_to_delete_records_names_partitions_with_a_replica_that_keeps
     degrade(cluster.admin, 2, isr)
     plan = await executor.plan(DeleteRecords("orders", offset=5))
     assert any("orders-0" in warning for warning in plan.warnings) == (len(isr) == 1)
-
-
-@pytest.mark.parametrize(
-    ("before", "after", "warnings"),
-    [
-        ([], [MONITOR], 1),
-        ([BROKER, MONITOR], [MONITOR], 1),
-        ([BROKER], [BROKER, replace(BROKER, principal="User:*", permission=Permission.DENY)], 1),
-        ([BROKER, MONITOR], [BROKER], 0),
-        ([BROKER], [replace(BROKER, operation="All")], 0),
-        ([], [replace(MONITOR, kind=ResourceKind.TOPIC)], 0),
-    ],
-)
-def test_acl_change_warns_if_brokers_can_lose_access(
-    before: list[AclEntry], after: list[AclEntry], warnings: int
-) -> None:
-    assert len([*broker_access_warnings(before, after)]) == warnings
 
 
 @pytest.mark.parametrize(

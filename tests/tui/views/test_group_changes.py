@@ -296,7 +296,6 @@ async def test_acls_can_be_created_and_deleted_from_the_acl_screen(stage: Stage)
         await ui.type("payments")
         await ui.press("ctrl+s")
         await ui.until(lambda: "+ Allow User:bob Read on Topic payments" in ui.text)
-        assert "This is the first ACL on Topic payments" in ui.text
         await ui.type("yes")
         await ui.press("enter")
         await ui.until(lambda: "Created 1 ACL." in ui.text)

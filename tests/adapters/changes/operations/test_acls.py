@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from ktui.adapters.acls.model import AclEntry, ResourceKind
+from ktui.adapters.acls.model import AclEntry
 from ktui.adapters.changes.acls.acl_fields import acl_command_args
 from ktui.adapters.changes.change import Change
 from ktui.adapters.changes.operations.create_acls import CreateAcls
@@ -89,14 +89,11 @@ async def test_plan_warns_if_a_new_acl_would_have_no_effect(
     assert warning in plan.warnings[0]
 
 
-async def test_plan_warns_that_the_first_acl_on_a_resource_locks_others_out(stage: Stage) -> None:
-    plan = await stage.plan(CreateAcls((replace(READ, name="others"),)))
-    assert "This is the first ACL on Topic others" in plan.warnings[0]
+async def test_plan_warns_about_a_deny_acl_for_all_users(stage: Stage) -> None:
     plan = await stage.plan(CreateAcls((DENY_ALL,)))
-    assert "every Group with the prefix g" in plan.warnings[0]
     assert (
         "denies All on every Group with the prefix g to all users connecting from 10.0.0.1 except super users"
-        in plan.warnings[1]
+        in plan.warnings[0]
     )
     assert plan.kafka_command is not None
     assert plan.kafka_command.endswith(
@@ -120,7 +117,7 @@ async def test_plan_warns_that_the_first_acl_on_a_resource_locks_others_out(stag
 async def test_acl_deletion_plan_shows_an_undo_command_that_recreates_the_same_acl(
     stage: Stage, rule: AclEntry, options: str
 ) -> None:
-    stage.groups.rules = [rule]
+    stage.groups.rules = [rule, replace(rule, principal="User:admin")]
     plan = await stage.plan(DeleteAcls((rule,)))
     words = f"--allow-principal User:a --operation {rule.operation} {options}"
     assert plan.undo == f"ktui acl create {words}"
@@ -184,9 +181,7 @@ async def test_consumer_and_producer_options_create_the_same_acls_as_the_kafka_a
     entries = acls_from_options(words)
     assert sorted(entry.text for entry in entries) == sorted(f"Allow User:app {rule}" for rule in rules)
     plan = await stage.plan(CreateAcls(entries))
-    about_brokers = sum("ClusterAction" in warning for warning in plan.warnings)
-    assert about_brokers == any(entry.kind == ResourceKind.CLUSTER for entry in plan.change.entries)
-    assert len(plan.warnings) - about_brokers <= 1
+    assert plan.warnings == ()
     (undone,) = plan.undo.split("; ")
     assert {
         *acls_from_options(undone.removeprefix("ktui acl delete ").removesuffix(" --confirm User:app"))
@@ -269,22 +264,9 @@ async def test_trailing_spaces_in_a_principal_are_quoted_and_preserved(stage: St
     }
 
 
-async def test_plan_warns_about_the_first_acl_on_a_prefix_unless_a_shorter_prefix_already_has_one(
-    stage: Stage,
-) -> None:
-    prefix = replace(READ, pattern="prefixed")
-    assert (
-        "first ACL on every Topic with the prefix orders"
-        in (await stage.plan(CreateAcls((prefix,)))).warnings[0]
-    )
-    stage.groups.rules = [replace(prefix, name="ord")]
-    assert (await stage.plan(CreateAcls((prefix,)))).warnings == ()
-
-
-async def test_deleting_the_last_acl_of_a_topic_warns_that_no_acls_will_remain(stage: Stage) -> None:
+async def test_deleting_an_acl_is_confirmed_with_its_principal(stage: Stage) -> None:
     plan = await stage.plan(DeleteAcls((READ,)))
     assert plan.confirmation.expected == "User:alice"
-    assert "No ACLs will remain on Topic orders" in plan.warnings[0]
     outcome = await stage.operator.apply(plan, typed="User:alice")
     assert outcome.sentence == "Deleted 1 ACL."
     assert stage.groups.rules == []
