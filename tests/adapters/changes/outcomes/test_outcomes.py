@@ -249,4 +249,4 @@ def _plan_texts(plan: ChangePlan) -> list[str]:
     """Return the plan's text. `TopicImpact` is excluded because it marks unknown values with
     None.
     """
-    return [plan.request, plan.undo, *plan.facts, *plan.warnings]
+    return [plan.request, plan.undo, *plan.facts, *plan.warnings, *(harm.sentence for harm in plan.harms)]
