@@ -39,6 +39,7 @@ class HarmKind(StrEnum):
     SATURATE_BROKERS = "saturate-brokers"
     ELECT_EMPTY_REPLICAS = "elect-empty-replicas"
     LOSE_ELIGIBLE_LEADER = "lose-eligible-leader"
+    REPLACE_NEWER_VALUES = "replace-newer-values"
 
     @property
     def clause(self) -> str:
@@ -47,7 +48,12 @@ class HarmKind(StrEnum):
 
 
 _ALWAYS_NAMED: Final[frozenset[HarmKind]] = frozenset(
-    {HarmKind.ELECT_EMPTY_REPLICAS, HarmKind.LOCK_OUT_BROKERS, HarmKind.LOCK_OUT_YOURSELF}
+    {
+        HarmKind.ELECT_EMPTY_REPLICAS,
+        HarmKind.LOCK_OUT_BROKERS,
+        HarmKind.LOCK_OUT_YOURSELF,
+        HarmKind.REPLACE_NEWER_VALUES,
+    }
 )
 """The harms that cannot be undone with ktui, so that a name which a script passes for a lesser harm is not enough."""
 
@@ -74,6 +80,15 @@ class HarmCheck:
 
     found: tuple[Harm, ...]
     measure: Callable[[AdminClient], Awaitable[Iterable[Harm]]] = field(compare=False, repr=False)
+
+    @staticmethod
+    def settled(found: tuple[Harm, ...]) -> HarmCheck:
+        """Create a check for harms that cannot grow before the change is sent."""
+
+        async def measure(admin: AdminClient) -> Iterable[Harm]:
+            return found
+
+        return HarmCheck(found, measure)
 
 
 def found_harms(checks: Iterable[HarmCheck]) -> tuple[Harm, ...]:

@@ -12,13 +12,15 @@ from ktui.adapters.changes.dlq.sender import batch_length
 from ktui.adapters.changes.dlq.targets import TargetTopic
 from ktui.adapters.changes.groups.readers import ReadingGroup
 from ktui.adapters.cluster.topics import TopicMap
-from ktui.adapters.common.formats import counted
+from ktui.adapters.common.formats import counted, first_few
 from ktui.adapters.dlq.causes import MAX_COUNTED_LETTERS
+from ktui.adapters.dlq.dead_letter import RecordId
 from ktui.adapters.dlq.journal import BatchOutcome
 
 Readers = Mapping[str, Sequence[ReadingGroup] | None]
 """The consumer groups of each target topic, or None if they could not be listed."""
 _MINUTE_S: Final = 60
+_MAX_LISTED_RECORDS: Final = 20
 _MAX_LISTED: Final = 5
 _RETRY_SUFFIXES: Final = ("-retry", "-retry-0", ".retry", "_retry")
 
@@ -118,6 +120,11 @@ def unsendable_warnings(choice: SendBackSelection) -> Iterator[str]:
     others = sum(count for _, count in choice.left.most_common()[_MAX_LISTED:])
     if others:
         yield f"{others:,} more cannot be sent for other reasons."
+
+
+def format_superseded(record_ids: Sequence[RecordId]) -> str:
+    """List dead letters as `--record` takes them."""
+    return first_few([f"{partition}:{offset}" for partition, offset, _ in record_ids], _MAX_LISTED_RECORDS)
 
 
 def _already_sent_text(topic: str | None, count: int) -> str:
@@ -236,9 +243,7 @@ def _partition_warnings(change: SendBack, target: TargetTopic, choice: SendBackS
 def _target_warnings(change: SendBack, target: TargetTopic, choice: SendBackSelection) -> Iterator[str]:
     """Warn about the target topic's compaction, missing Read permission, offline partitions and retention."""
     name = target.topic.name
-    if target.is_compacted:
-        yield f"{name} is compacted: each record sent back replaces any newer record with the same key."
-    elif target.is_compacted is None:
+    if target.is_compacted is None:
         yield (
             f"The config of {name} could not be read. If the topic is compacted, each record sent back replaces "
             "any newer record with the same key."

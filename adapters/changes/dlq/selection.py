@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import time
-from collections import Counter
+from collections import Counter, defaultdict
 from collections.abc import AsyncIterable, Mapping, Set
 from dataclasses import dataclass, field, replace
 from pathlib import Path
@@ -14,6 +14,7 @@ from typing import Final, NamedTuple
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import Change
 from ktui.adapters.changes.dlq.comparison import Comparison
+from ktui.adapters.changes.dlq.newer_values import NewerValues, Replacement
 from ktui.adapters.changes.dlq.targets import TargetTopic, inspect_target
 from ktui.adapters.cluster.topic_names import is_internal_name
 from ktui.adapters.common.decoded_text import RecordPart
@@ -105,6 +106,25 @@ class SendBackSelection:
     """The number of records whose partition is chosen by a guessed partitioner, by target topic."""
     lost: Mapping[tuple[str, RecordId], Receipt] = field(default_factory=dict)
     """The earlier deliveries whose target has since been recreated or truncated."""
+    replacements: defaultdict[str, dict[RecordId, Replacement]] = field(
+        default_factory=lambda: defaultdict(dict)
+    )
+    """The selected records that go to each compacted topic."""
+    newer_values: Mapping[str, NewerValues] = field(default_factory=dict)
+    """The scans of the compacted topics whose newer values must not be replaced."""
+    superseded: list[RecordId] = field(default_factory=list)
+    """The dead letters that are skipped, because they would replace a newer value."""
+
+    def reason_to_keep_newer(self, prepared: OutgoingRecord) -> str | None:
+        """Return why a record must not be written to its compacted topic, or None. A superseded one is noted."""
+        if (scan := self.newer_values.get(prepared.topic)) is None:
+            return None
+        if prepared.letter.id not in scan.replacements:
+            return f"not checked for a newer value in {prepared.topic}. Run the command again"
+        if not scan.is_superseded(prepared.letter.id):
+            return None
+        self.superseded.append(prepared.letter.id)
+        return f"the key has a newer value in {prepared.topic}, which is compacted"
 
     def unsent(self, sent: JournalState) -> set[RecordId]:
         """Return the planned letters that no other run has sent since the plan was made."""
@@ -159,6 +179,8 @@ class SendBack(Change):
     """Whether to include records that were already sent to another topic, or with `only`, even to the same topic."""
     partitioner: str | None = None
     """The partitioner to use instead of the one inferred from the target's records."""
+    replaces_newer: bool = False
+    """Whether to include the records whose key has a newer value in a compacted topic, which is a harm."""
 
     @property
     def transactional_id(self) -> str:
@@ -200,6 +222,9 @@ async def select_dead_letters(
         prepared = await prepare_outgoing(change, choice, dead_letter, originals)
         if isinstance(prepared, str):
             choice.left[prepared] += 1
+            continue
+        if reason := choice.reason_to_keep_newer(prepared):
+            choice.left[reason] += 1
             continue
         _add_to_selection(choice, prepared, was_sent=dead_letter.id in sent)
         _count_partition_changes(choice, prepared)
@@ -260,6 +285,12 @@ def _add_to_selection(choice: SendBackSelection, prepared: OutgoingRecord, *, wa
     choice.causes[dead_letter.cause] += 1
     choice.by_target[prepared.topic] += 1
     choice.without_headers += prepared.lacks_headers
+    target = choice.targets[prepared.topic]
+    record = prepared.record
+    if target is not None and target.is_compacted and record.key is not None:
+        choice.replacements[prepared.topic][dead_letter.id] = Replacement.of(
+            dead_letter, prepared.topic, prepared.partition, record.key, record.value
+        )
     if (group := dead_letter.group) is not None:
         choice.failed_groups.add(group)
     if dead_letter.is_partial and dead_letter.origin is not None:

@@ -319,6 +319,7 @@ class DeadLetterSender:
         batch, self._buffer, self._buffered_bytes = self._buffer, [], 0
         if batch:
             await asyncio.sleep(max(0.0, self._next_send_at - time.monotonic()))
+            batch = await self._without_superseded(batch)
         if not batch or self._tally.stop.is_set():
             return None
         self._next_send_at = time.monotonic() + len(batch) / self._change.rate
@@ -331,6 +332,14 @@ class DeadLetterSender:
             raise
         self._context.report_waiting(f"Sent back {self._tally.sent:,} of {self.due:,}.")
         return written
+
+    async def _without_superseded(self, batch: Sequence[OutgoingRecord]) -> list[OutgoingRecord]:
+        """Skip the records whose key has got a newer value since the plan, because a run can take an hour."""
+        for topic in self._choice.newer_values.keys() & {item.topic for item in batch}:
+            await self._choice.newer_values[topic].catch_up(self._context.admin.client)
+        reasons = [self._choice.reason_to_keep_newer(item) for item in batch]
+        self.left.update(filter(None, reasons))
+        return [item for item, reason in zip(batch, reasons, strict=True) if reason is None]
 
     async def _write_batch(self, batch: Sequence[OutgoingRecord]) -> ProducedRecordLocation | None:
         """Write a batch, count its rejected records and return the position of the first stored record."""

@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import re
-from collections.abc import Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import replace
 from functools import partial
 from typing import Final
@@ -21,6 +21,7 @@ from ktui.adapters.changes.change import (
 )
 from ktui.adapters.changes.dlq import plan_text
 from ktui.adapters.changes.dlq.lost_deliveries import find_lost_deliveries
+from ktui.adapters.changes.dlq.newer_values import NewerValues
 from ktui.adapters.changes.dlq.selection import (
     DEFAULT_SEND_RATE,
     DEFAULT_TRIAL_WAIT_S,
@@ -32,6 +33,7 @@ from ktui.adapters.changes.dlq.selection import (
 from ktui.adapters.changes.dlq.sender import RESUME_HINT, DeadLetterSender
 from ktui.adapters.changes.evidence import ChangeEvidence, acknowledged_evidence
 from ktui.adapters.changes.groups.readers import read_consumers
+from ktui.adapters.changes.harms import Harm, HarmCheck, HarmKind
 from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
 from ktui.adapters.changes.plan import ChangePlan, ChangeStage, PlanDraft
 from ktui.adapters.changes.preconditions import Precondition, Preconditions
@@ -131,6 +133,8 @@ class SendBackOperation(Operation[SendBack]):
         Field("without_transactions", "No transactions",
               "Send without transactions, for clusters that do not support them.",
               option="--no-transactions", is_flag=True, is_for_shell=True),
+        Field("replaces_newer", "Replace newer", is_flag=True, is_for_form=True,
+              hint="no: skip keys with a newer value in a compacted topic"),
     )  # fmt: skip
 
     def check(self, change: SendBack) -> None:
@@ -161,15 +165,20 @@ class SendBackOperation(Operation[SendBack]):
 
         They are only known after planning. Until then, this is the `to` topic or the dead-letter topic.
         """
-        if change.choice is None:
+        if change.choice is None or not change.choice.letters:
             return ChangeSubject.topics(change.to or change.topic)
         return ChangeSubject.topics(*sorted(change.choice.by_target))
 
     def required_permissions(self, change: SendBack) -> tuple[PermissionRequirement, ...]:
         """Return the Write permission for each target topic. Planning has already proved Read access."""
+        if change.choice is not None and not change.choice.letters:
+            return ()
         return tuple(
             PermissionRequirement.topic(AclOperation.WRITE, name) for name in self.subject(change).names
         )
+
+    def harm_name(self, change: SendBack) -> str:
+        return change.topic
 
     def not_done_text(self, change: SendBack) -> str:
         """Return the phrase that reports that no dead letters were sent back."""
@@ -205,12 +214,9 @@ class SendBackOperation(Operation[SendBack]):
         log = TopicLog(admin, await require_topic(admin, change.topic))
         if change.to is not None:
             await require_topic(admin, change.to)
-        choice = await _select_dead_letters(context, change, log, skips_unwritable=True)
-        if not choice.letters and any(target and target.is_unwritable for target in choice.targets.values()):
-            # Nothing else is blocked, so show the whole plan and let the permission guard refuse it.
-            choice = await _select_dead_letters(context, change, log, skips_unwritable=False)
+        choice, harms = await _select_without_superseded(context, change, log)
         faults = log.error_messages()
-        if not choice.letters:
+        if not choice.letters and not choice.superseded:
             raise _nothing_to_send_error(change, choice, faults)
         choice.in_transactions = not change.without_transactions and await _may_use_transactions(
             admin, change
@@ -232,9 +238,12 @@ class SendBackOperation(Operation[SendBack]):
                 *(text for topic in readers for text in remote_metadata_warnings(topic)),
                 *plan_text.plan_warnings(change, choice, readers),
                 *dict.fromkeys(text for _, warnings in consumers.values() for text in warnings),
+                *_superseded_notes(choice),
                 *faults,
                 *_missing_cause_warnings(change, choice),
             ),
+            # The sender keeps scanning, and skips what is superseded later.
+            harm_checks=(HarmCheck.settled(harms),) if harms else (),
         )
 
     def parameters(self, plan: ChangePlan, change: SendBack) -> Mapping[str, object]:
@@ -262,6 +271,10 @@ class SendBackOperation(Operation[SendBack]):
     async def apply(self, context: ApplyContext, plan: ChangePlan, change: SendBack) -> ChangeEvidence:
         choice = change.choice
         assert choice is not None
+        if not choice.letters:
+            text = f"{self.not_done_text(change)}, because they would replace newer values."
+            return acknowledged_evidence(text, is_whole=False)
+        planned_skips = len(choice.superseded)
         with contextlib.ExitStack() as stack:
             try:
                 stack.enter_context(Journal.lock(choice.journal))
@@ -282,6 +295,8 @@ class SendBackOperation(Operation[SendBack]):
                 await sender.run()
             except AdapterError as error:
                 return _handle_send_error(change, error, sender.due)
+        if late := choice.superseded[planned_skips:]:
+            sender.notes.append(f"Superseded since the plan: {plan_text.format_superseded(late)}.")
         return _build_evidence(change, sender)
 
 
@@ -294,8 +309,66 @@ async def _may_use_transactions(admin: AdminClient, change: SendBack) -> bool:
         return False
 
 
+async def _select_without_superseded(
+    context: PlanContext, change: SendBack, log: TopicLog
+) -> tuple[SendBackSelection, tuple[Harm, ...]]:
+    """Select the dead letters, and return the harms of those that may replace newer values in a compacted topic."""
+    select = partial(_select_dead_letters, context, log=log, skips_unwritable=True)
+    choice = await select(change)
+    if not choice.letters and any(target and target.is_unwritable for target in choice.targets.values()):
+        # Nothing else is blocked, so show the whole plan and let the permission guard refuse it.
+        return await select(change, skips_unwritable=False), ()
+    scans, harms = await _scan_compacted(context, change, choice)
+    if not _has_superseded(scans.values()):
+        choice.newer_values = scans
+        return choice, harms
+    if len(choice.letters) == change.first:  # Later dead letters take the place of the skipped ones.
+        scans, harms = await _scan_compacted(context, change, await select(replace(change, first=None)))
+    choice = await select(change, newer_values=scans)
+    return choice, tuple(harm for harm in harms if harm.resource in choice.by_target)
+
+
+def _has_superseded(scans: Iterable[NewerValues]) -> bool:
+    return any(scan.is_superseded(record_id) for scan in scans for record_id in scan.replacements)
+
+
+async def _scan_compacted(
+    context: PlanContext, change: SendBack, choice: SendBackSelection
+) -> tuple[dict[str, NewerValues], tuple[Harm, ...]]:
+    """Return the scans that decide which dead letters are skipped, and a harm for each other compacted target."""
+    scans = {}
+    harms = []
+    for topic in (target.topic for target in choice.written_to if target.is_compacted):
+        scan = NewerValues(topic, choice.replacements[topic.name])
+        try:
+            await scan.scan(context.admin.client)
+        except AdapterError as error:
+            text = f"{topic.name} is compacted, and could not be checked for newer values ({str(error).rstrip('.')})."
+            text += " Each record sent back replaces the current value of its key."
+            harms.append(Harm(HarmKind.REPLACE_NEWER_VALUES, text, topic.name))
+            continue
+        superseded = [record_id for record_id in scan.replacements if scan.is_superseded(record_id)]
+        if superseded and change.replaces_newer:
+            text = f"{plan_text.format_dead_letter_count(len(superseded))} will replace newer values in {topic.name}"
+            text += f", which is compacted: {plan_text.format_superseded(superseded)}."
+            harms.append(Harm(HarmKind.REPLACE_NEWER_VALUES, text, topic.name))
+        else:
+            scans[topic.name] = scan
+    return scans, tuple(harms)
+
+
+def _superseded_notes(choice: SendBackSelection) -> Iterator[str]:
+    if choice.superseded:
+        yield f"Skipped to keep newer values: {plan_text.format_superseded(choice.superseded)}."
+
+
 async def _select_dead_letters(
-    context: PlanContext, change: SendBack, log: TopicLog, *, skips_unwritable: bool
+    context: PlanContext,
+    change: SendBack,
+    *,
+    log: TopicLog,
+    skips_unwritable: bool,
+    newer_values: Mapping[str, NewerValues] | None = None,
 ) -> SendBackSelection:
     """Read the dead-letter topic and the journal of earlier runs, and select the dead letters to send."""
     spans = await log.spans()
@@ -304,6 +377,7 @@ async def _select_dead_letters(
     choice = SendBackSelection(
         log.id, path, firsts, Masks(context.target.mask_rules), skips_unwritable=skips_unwritable
     )
+    choice.newer_values = newer_values or {}
     sent = await asyncio.to_thread(read_journal, path)
     if sent.last is not None:
         ending = await check_batch_outcome(context.admin, sent.last)
@@ -395,7 +469,7 @@ def _all_sent_evidence(change: SendBack, notes: tuple[str, ...]) -> ChangeEviden
     if change.choice.unread:
         message = f"{_sent_summary(change)}, but there may be more. {' '.join(change.choice.unread)}"
         return acknowledged_evidence(message, is_whole=False, notes=notes)
-    if change.choice.left and len(change.choice.letters) != change.first:
+    if change.choice.superseded or (change.choice.left and len(change.choice.letters) != change.first):
         others = counted(change.choice.left.total(), "other dead letter")
         return acknowledged_evidence(
             f"{_sent_summary(change)}. {others} could not be sent.", is_whole=False, notes=notes

@@ -5,7 +5,7 @@ from __future__ import annotations
 import click
 
 from ktui.adapters.client.connections.config import ConnectionConfig
-from ktui.tui.cli.changes.change_command import ChangeCommand
+from ktui.tui.cli.changes.change_command import CONFIRMED, ChangeCommand
 from ktui.tui.cli.csv_output import csv_option
 from ktui.tui.cli.exits import run_command
 from ktui.tui.cli.help_pages import CommandGroup
@@ -53,6 +53,12 @@ dlq.add_command(
                 ["--execute", "executes"],
                 is_flag=True,
                 help="Send the records instead of only showing the plan.",
+            ),
+            click.Option(
+                ["--confirm", CONFIRMED],
+                metavar="PHRASE",
+                help="Also send the records whose key has a newer value in a compacted topic, with the phrase "
+                "'TOPIC and replace newer values'.",
             ),
             click.Option(["--json", "as_json"], is_flag=True, help="Print the result as JSON."),
         ),

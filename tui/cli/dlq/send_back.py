@@ -2,17 +2,19 @@
 
 from __future__ import annotations
 
+import shlex
 import time
 from math import inf
 from typing import Any, Final
 
 from ktui.adapters.changes.dlq.selection import SendBack
+from ktui.adapters.changes.harms import HarmKind, harm_documents
 from ktui.adapters.changes.plan import ChangeOutcome, ChangePlan, ChangeProgress, ChangeStage
 from ktui.adapters.changes.registry import OPERATIONS_BY_NAME
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import NothingToDoError
 from ktui.adapters.live.oneshot import open_cluster
-from ktui.tui.cli.changes.change_command import parse_field_values
+from ktui.tui.cli.changes.change_command import CONFIRMED, parse_field_values
 from ktui.tui.cli.changes.run_change import obtain_confirmation, report_lost, report_outcome, show_plan
 from ktui.tui.cli.exits import ExitCode, print_error, print_note, run_command
 from ktui.tui.cli.printing import print_change_result, print_json
@@ -23,13 +25,18 @@ _PROGRESS_INTERVAL_S: Final = 5.0
 def send_back(target: ConnectionConfig, given: dict[str, Any]) -> None:
     """Run `ktui dlq send-back` with the parsed options, and exit the process."""
     executes, as_json = given.pop("executes"), given.pop("as_json")
+    confirmed = given.pop(CONFIRMED)
     operation = OPERATIONS_BY_NAME["send-back"]
-    change = operation.build_change(parse_field_values(operation, given))
+    change = operation.build_change(
+        parse_field_values(operation, given) | {"replaces_newer": confirmed is not None}
+    )
     operation.check(change)
-    run_command(lambda: _send_back(target, change, executes=executes, as_json=as_json))
+    run_command(lambda: _send_back(target, change, confirmed, executes=executes, as_json=as_json))
 
 
-async def _send_back(target: ConnectionConfig, change: SendBack, *, executes: bool, as_json: bool) -> int:
+async def _send_back(
+    target: ConnectionConfig, change: SendBack, confirmed: str | None, *, executes: bool, as_json: bool
+) -> int:
     """Show the plan for sending dead letters back, or apply it if `executes` is set, and return the exit code."""
     async with open_cluster(target, for_change=True) as cluster:
         await cluster.snapshot()
@@ -47,11 +54,16 @@ async def _send_back(target: ConnectionConfig, change: SendBack, *, executes: bo
             return ExitCode.DONE
         for message in () if plan.refusals else (*plan.facts, *plan.warnings):
             print_note(message)
-        typed = await obtain_confirmation(plan, None)
+        typed = await obtain_confirmation(plan, confirmed)
         outcome = await executor.apply(plan, typed=typed, report=_ThrottledProgress().report)
     if as_json:
         print_json(_result_document(change, plan, outcome))
-    return report_outcome(outcome, print_error if as_json else print_change_result)
+    code = report_outcome(outcome, print_error if as_json else print_change_result)
+    assert isinstance(plan.change, SendBack)
+    if plan.change.choice is not None and plan.change.choice.superseded:
+        phrase = shlex.quote(change.topic + HarmKind.REPLACE_NEWER_VALUES.clause)
+        print_note(f"to send the skipped dead letters and lose the newer values, add --confirm {phrase}")
+    return code
 
 
 def _result_document(
@@ -72,9 +84,13 @@ def _result_document(
         "payloads_from": {} if choice is None else dict(choice.payloads_from),
         "differ": None if choice is None else choice.comparison.different,
         "not_compared": None if choice is None else choice.comparison.unavailable + choice.comparison.skipped,
+        "superseded": []
+        if choice is None
+        else [{"partition": one[0], "offset": one[1]} for one in choice.superseded],
         "failed_again": [cause.id for cause in change.tally.came_back],
         "transactions": None if choice is None else choice.in_transactions,
         "warnings": [] if plan is None else list(plan.warnings),
+        "harms": [] if plan is None else harm_documents(plan.harms),
         "refusals": [] if plan is None else [refusal.sentence for refusal in plan.refusals],
     }
 

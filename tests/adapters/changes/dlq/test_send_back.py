@@ -73,18 +73,12 @@ def test_overlapping_dlq_send_back_plans_send_each_dead_letter_once(stage: Stage
     assert stage.seen == ALL
 
 
-def test_dlq_send_back_to_a_compacted_topic_warns_about_overwriting_newer_records(
+def test_dlq_send_back_suggests_the_retry_topic_of_its_target(
     stage: Stage,
 ) -> None:
-    InMemoryCluster(stage.fake_cluster.admin, topics={"orders": {"cleanup.policy": "compact"}})
-    stage.fake_cluster.admin.link.set_handler(ApiKey.LIST_OFFSETS, stage.fake_cluster.list_offsets)
     operator = stage.operator
     operator.snapshot = lambda: ClusterSnapshot(topics=TopicMap.of([topic("orders-retry-0")]))
     plan = run_virtual(operator.plan(SendBack(DLQ)), stage.patch)
-    assert (
-        "orders is compacted: each record sent back replaces any newer record with the same key."
-        in plan.warnings
-    )
     assert plan.facts[-1].startswith("The retry topic orders-retry-0 exists.")
 
 

@@ -1,0 +1,124 @@
+"""Sending dead letters back to a compacted topic never replaces a newer value without confirmation."""
+
+from __future__ import annotations
+
+import pytest
+
+from ktui.adapters.changes.dlq.selection import SendBack
+from ktui.adapters.changes.executor import ChangeExecutor
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
+from ktui.adapters.changes.plan import OutcomeState
+from ktui.adapters.common.errors import GuardError
+from tests.adapters.records.reading.batch_builders import SampleRecord, batch
+from tests.support.clusters.admin_cluster import AdminCluster
+from tests.support.clusters.log_cluster import NOW_MS, StoredBatch
+
+PHRASE = "dlq and replace newer values"
+
+
+class Stage:
+    def __init__(self, paths) -> None:
+        self.cluster = AdminCluster()
+        (self.table,) = self.cluster.create("accounts")
+        (self.dlq,) = self.cluster.create("dlq")
+        self.cluster.configs["accounts"] = {"cleanup.policy": "compact"}
+        self.executor = ChangeExecutor(BrokerAdmin(self.cluster.pool), self.cluster.target, paths=paths)
+
+    def write(self, key: bytes, value: bytes | None) -> None:
+        self.table.append([(key, value)])
+
+    def fail(self, key: bytes, value: bytes, topic: str = "accounts", at_ms: int = NOW_MS) -> None:
+        """Write a record and its dead letter."""
+        origin = {"topic": topic, "partition": 0, "offset": self.table.high_watermark}
+        headers = [(f"__connect.errors.{name}", str(text).encode()) for name, text in origin.items()]
+        at = self.dlq.high_watermark
+        data = batch([SampleRecord(at, at_ms, key, value, headers)])
+        self.dlq.batches.append(StoredBatch(range(at, at + 1), data, [NOW_MS], NOW_MS, [value]))
+        if topic == "accounts":
+            self.write(key, value)
+
+    async def plan(self, **options):
+        return await self.executor.plan(SendBack("dlq", wait_s=0, without_transactions=True, **options))
+
+    async def send(self, plan, typed="yes") -> tuple[OutcomeState, list[bytes | None]]:
+        before = len(self.table.values())
+        outcome = await self.executor.apply(plan, typed=typed)
+        return outcome.state, self.table.values()[before:]
+
+
+@pytest.fixture
+def stage(paths) -> Stage:
+    stage = Stage(paths)
+    stage.fail(b"ann", b"10")
+    stage.fail(b"bob", b"20")
+    return stage
+
+
+@pytest.mark.parametrize(
+    "later", [(), (b"eve", b"99"), (b"ann", b"10")], ids=["none", "other-key", "same-value"]
+)
+async def test_dead_letters_without_a_newer_value_are_sent_without_confirmation(stage, later):
+    if later:
+        stage.write(*later)
+    assert await stage.send(await stage.plan()) == (OutcomeState.DONE, [b"10", b"20"])
+
+
+@pytest.mark.parametrize("newer", [b"99", None], ids=["value", "tombstone"])
+async def test_superseded_dead_letter_is_skipped_and_listed(stage, newer):
+    stage.write(b"ann", newer)
+    plan = await stage.plan()
+    assert "Skipped to keep newer values: 0:0." in plan.warnings
+    assert await stage.send(plan) == (OutcomeState.INCOMPLETE, [b"20"])
+    assert await stage.send(await stage.plan()) == (OutcomeState.INCOMPLETE, [])
+
+
+async def test_key_stays_deleted_after_compaction_has_removed_its_tombstone(stage):
+    stage.table.batches[0] = StoredBatch(range(1), b"")
+    assert await stage.send(await stage.plan()) == (OutcomeState.INCOMPLETE, [b"20"])
+
+
+async def test_value_in_an_open_transaction_counts_as_newer(stage):
+    stage.table.begin_transaction(b"ann", b"99")
+    assert len((await stage.plan()).change.choice.superseded) == 1
+
+
+async def test_value_that_arrives_after_the_plan_is_kept_and_no_offset_is_scanned_twice(stage):
+    plan = await stage.plan()
+    stage.write(b"bob", b"99")
+    stage.cluster.fetches.clear()
+    assert await stage.send(plan) == (OutcomeState.INCOMPLETE, [b"10"])
+    starts = [topic.partitions[0].fetch_offset for fetch in stage.cluster.fetches for topic in fetch.topics]
+    assert starts == [0, 2]  # The dead letters, and then only the new record.
+
+
+async def test_limit_counts_only_the_dead_letters_that_are_sent(stage):
+    stage.write(b"ann", b"99")
+    assert (await stage.send(await stage.plan(first=1)))[1] == [b"20"]
+
+
+@pytest.mark.parametrize(("age_ms", "sent"), [(5, [b"bob"]), (-5, [b"ann", b"bob"])])
+async def test_dead_letter_from_another_topic_is_compared_by_timestamp(paths, age_ms, sent):
+    stage = Stage(paths)
+    stage.write(b"ann", b"99")
+    for key in (b"ann", b"bob"):
+        stage.fail(key, key, topic="elsewhere", at_ms=NOW_MS - age_ms)
+    assert (await stage.send(await stage.plan(to="accounts")))[1] == sent
+
+
+@pytest.mark.parametrize("cause", ["requested", "unreadable"])
+async def test_newer_values_are_replaced_only_with_the_phrase(stage, cause):
+    stage.write(b"ann", b"99")
+    if cause == "unreadable":
+        stage.cluster.denied.add("accounts")
+    plan = await stage.plan(replaces_newer=cause == "requested")
+    assert plan.confirmation.expected == PHRASE
+    with pytest.raises(GuardError):
+        await stage.send(plan)
+    assert await stage.send(plan, PHRASE) == (OutcomeState.DONE, [b"10", b"20"])
+
+
+async def test_topic_without_compaction_is_not_scanned(stage):
+    stage.cluster.configs["accounts"] = {}
+    stage.write(b"ann", b"99")
+    stage.cluster.denied.add("accounts")
+    assert await stage.send(await stage.plan()) == (OutcomeState.DONE, [b"10", b"20"])
