@@ -12,6 +12,7 @@ from ktui.adapters.tunnels.redaction import redact_url_credentials
 
 _SECRET_NAME: Final = re.compile(r"(?i)auth(?!entications?$)|pass|pwd|token|secret|credential|key$")
 """Matches the name of an option or variable, but not ssh's choice of methods, such as `PreferredAuthentications`."""
+_SETTING_NAME: Final = re.compile(r"[\w.-]+")
 _USER_PASSWORD: Final = re.compile(r"(?:-[uU]|--(?:proxy-)?user)[^:]*:(.+)")
 """Matches an option of curl and similar programs with its `USER:PASSWORD`. The user may be empty."""
 _USER_OPTION: Final = re.compile(r"-[a-zA-Z]*[uU]|--(?:proxy-)?user")
@@ -40,6 +41,9 @@ def _secrets(argv: Sequence[str]) -> Iterator[str]:
     has_sshpass = any(argument.endswith("sshpass") for argument in argv)
     for previous, argument in pairwise(["", *argv]):
         name, _, value = argument.partition("=")
+        if _SETTING_NAME.fullmatch(name) and _SECRET_NAME.search(name):
+            # The branches below split the value, and its later parts are named like nothing.
+            yield value
         if previous.startswith("-") and "=" not in previous and _SECRET_NAME.search(previous):
             yield from (argument, argument.partition(":")[2])
         elif login := _USER_PASSWORD.match(argument):

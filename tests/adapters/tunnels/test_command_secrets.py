@@ -48,3 +48,10 @@ def test_long_token_is_masked_where_the_line_is_cut():
 
 def test_variable_in_place_of_the_program_is_masked_in_the_label():
     assert parse_via("PW=hunter/2 relay {host} {port}").label == "PW=***"
+
+
+@pytest.mark.parametrize("name", ["--token", "--password", "RELAY_SECRET"])
+@pytest.mark.parametrize("secret", ["abc123,def456", "my made-up words", "a,bcdef"])
+def test_secret_with_a_comma_or_space_is_masked_whole(name, secret) -> None:
+    argv = ["env", f"{name}={secret}", "relay.example"]
+    assert mask_arguments(" ".join(argv), argv) == f"env {name}=*** relay.example"
