@@ -59,7 +59,7 @@ class DecodedText:
     type_name: str = ""
     """The name of the Avro record or Protobuf message within the schema."""
     fingerprint: str = field(default="", compare=False)
-    """The fingerprint of the Avro schema. Under another schema, the same bytes may have other types."""
+    """The fingerprint of the Avro or Protobuf schema. Under another schema, the same bytes may have other types."""
     shows_bytes: bool = True
     """True if the raw bytes may be shown too. Under a field mask, Protobuf bytes may reveal more than the text does.
     """
@@ -70,6 +70,8 @@ class DecodedText:
     reader: SchemaReader | None = field(default=None, compare=False, repr=False)
     underlying: Callable[[], str] | None = field(default=None, compare=False, repr=False)
     """A function that returns the JSON without Connect's logical types and without type names, if that can differ."""
+    has_unknown_fields: bool = field(default=False, compare=False, repr=False)
+    """True if the bytes have fields that the schema lacks, which the text does not show."""
     is_escaped: bool = field(default=False, compare=False, repr=False)
     """True if undecoded bytes are displayed as escaped text instead of in hexadecimal."""
 
@@ -118,6 +120,8 @@ class SchemaReader:
     """A function that returns byte strings of which a payload contains one if a field has the given value."""
     decimal_fields: frozenset[str] = frozenset()
     """The names of the fields whose strings are decimals. An empty name stands for the whole payload."""
+    has_unknown_fields: Callable[[bytes], bool] = lambda _: False
+    """A function that returns whether a valid payload has fields that the schema lacks."""
 
     def __call__(self, payload: bytes) -> str:
         return self.read(payload)

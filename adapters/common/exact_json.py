@@ -6,9 +6,7 @@ from __future__ import annotations
 
 import json
 from collections import Counter
-from decimal import Decimal, InvalidOperation
-from math import copysign
-from typing import NoReturn
+from typing import Final, NoReturn
 
 
 class ExactFloat(float):
@@ -36,7 +34,7 @@ def parse_json(text: str | bytes) -> object:
     Raises DuplicateFieldError for a duplicate field, another ValueError for invalid JSON, and RecursionError for deep
     nesting.
     """
-    return json.loads(text, object_pairs_hook=reject_duplicate_fields, parse_float=ExactFloat)
+    return _STRICT.decode(_as_text(text))
 
 
 def describe_json_error(error: ValueError | RecursionError) -> str:
@@ -57,7 +55,7 @@ def parse_json_last_wins(text: str | bytes) -> object:
 
     Raises ValueError for invalid JSON, and RecursionError for deep nesting.
     """
-    return json.loads(text, parse_float=ExactFloat, parse_constant=_reject_constant)
+    return _LAST_WINS.decode(_as_text(text))
 
 
 def dump_exact_json(content: object) -> str:
@@ -88,49 +86,16 @@ def reject_duplicate_fields(pairs: list[tuple[str, object]]) -> dict[str, object
     return fields
 
 
-def restore_unchanged(given: object, original: object) -> object:
-    """Return the edited value `given`, with each unchanged part replaced by its exact form in `original`.
-
-    If the two are equivalent, `original` itself is returned. This undoes the side effects of external tools: jq
-    before 1.7 rounds every number to a float, which corrupts many IDs, and other tools sort fields.
-    """
-    match original, given:
-        case dict(), dict():
-            fields = {
-                name: restore_unchanged(value, original[name]) if name in original else value
-                for name, value in given.items()
-            }
-            is_same = fields.keys() == original.keys() and all(
-                fields[name] is value for name, value in original.items()
-            )
-            return original if is_same else fields
-        case list(), list() if len(given) == len(original):
-            items = [restore_unchanged(item, before) for item, before in zip(given, original, strict=True)]
-            return (
-                original
-                if all(item is before for item, before in zip(items, original, strict=True))
-                else items
-            )
-        case (bool(), _) | (_, bool()):
-            return original if original is given else given
-        case int() | float(), int() | float():
-            return original if _is_same_number(given, original) else given
-    return original if type(given) is type(original) and given == original else given
-
-
-def _is_same_number(given: float, original: float) -> bool:
-    """Return whether `given` equals `original`, either exactly or after `original` is rounded to a float."""
-    if type(given) is type(original) is int and given == original:
-        return True
-    if given == 0 == original and isinstance(given, float) and copysign(1, given) != copysign(1, original):
-        return False
-    try:
-        exact = Decimal(repr(given))
-        return exact == Decimal(repr(original)) or exact == Decimal(repr(float(original)))
-    except (InvalidOperation, OverflowError):
-        return False
-
-
 def _reject_constant(name: str) -> NoReturn:
     """Raise ValueError for NaN and Infinity, which are not valid JSON."""
     raise ValueError(f"{name} is not valid JSON")
+
+
+def _as_text(text: str | bytes) -> str:
+    """Decode bytes as `json.loads` does."""
+    return text if isinstance(text, str) else text.decode(json.detect_encoding(text), "surrogatepass")
+
+
+# With options, `json.loads` builds a decoder for each call, which takes as long as parsing a small record.
+_STRICT: Final = json.JSONDecoder(object_pairs_hook=reject_duplicate_fields, parse_float=ExactFloat)
+_LAST_WINS: Final = json.JSONDecoder(parse_float=ExactFloat, parse_constant=_reject_constant)

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from pathlib import PurePath
+from os.path import basename
 
 from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.common.topic_patterns import matches
@@ -22,7 +22,7 @@ class SchemaFile:
 
     def __str__(self) -> str:
         """Return the file's base name, which is short enough for a note."""
-        return PurePath(self.path).name
+        return basename(self.path)  # noqa: PTH119 - this runs for each record, and a Path is five times slower
 
 
 def find_schema_file(files: Sequence[SchemaFile], topic: str, part: RecordPart) -> SchemaFile | None:

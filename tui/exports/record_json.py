@@ -4,19 +4,22 @@ from __future__ import annotations
 
 import json
 import re
-from base64 import b64encode
+from functools import lru_cache
 from typing import TYPE_CHECKING, Any, Final
 
 from ktui.adapters.common.decoded_text import DecodedText, RecordPart, TextForm
 from ktui.adapters.common.exact_json import dump_exact_json, parse_json_last_wins
 from ktui.adapters.records.decoding.binary_keys import in_hex
 from ktui.adapters.records.decoding.formats import as_json
+from ktui.adapters.records.encoding.digests import create_digest
+from ktui.adapters.records.encoding.encoder import bytes_to_json
 from ktui.adapters.records.record import Record
 
 if TYPE_CHECKING:
     from ktui.adapters.records.decoding.decoder import Decoder
 
 Json = dict[str, Any]
+_DUMP: Final = json.JSONEncoder(check_circular=False).encode
 _NON_ASCII: Final = re.compile(r"[^\x00-\x7f]+")
 
 
@@ -26,7 +29,7 @@ def record_line(record: Record, decoder: Decoder | None = None) -> str:
     The output is pure ASCII, so record contents can neither control a terminal nor split the line.
     """
     document, decoded = _build_document(record, decoder)
-    line = json.dumps(document)
+    line = _DUMP(document)
     if decoded:
         fields = ", ".join(f'"{name}": {text}' for name, text in decoded.items())
         line = f'{line[:-1]}, "decoded": {{{fields}}}}}'
@@ -72,6 +75,8 @@ def _build_document(record: Record, decoder: Decoder | None) -> tuple[Json, dict
             decoded |= _decoded_fields(decoder.read_part(record, part), part)
         elif decoder.has_format(record, part):
             decoded |= _format_fields(in_hex(decoder.read_part(record, part), data), part)
+        if part in decoded:
+            decoded |= _digest_field(data, decoded[part], part)
     if headers != record.headers and "value" not in masked:
         masked.append("value")  # A header holds a copy of the value.
     if masked:
@@ -79,14 +84,11 @@ def _build_document(record: Record, decoder: Decoder | None) -> tuple[Json, dict
     return document, decoded
 
 
-def bytes_to_json(data: bytes | None) -> str | Json | None:
-    """Convert bytes to a string if they are UTF-8, or to `{"base64": …}` otherwise. None stays None."""
-    if data is None:
-        return None
+def _digest_field(data: bytes, decoded_json: str, part: RecordPart) -> dict[str, str]:
     try:
-        return data.decode()
-    except UnicodeDecodeError:
-        return {"base64": b64encode(data).decode()}
+        return {f"{part}_digest": f'"{create_digest(data, decoded_json)}"'}
+    except RecursionError:  # `ktui produce` cannot parse such a line either.
+        return {}
 
 
 def _decoded_fields(reading: DecodedText, part: RecordPart) -> dict[str, str]:
@@ -95,14 +97,24 @@ def _decoded_fields(reading: DecodedText, part: RecordPart) -> dict[str, str]:
     """
     if reading.form is TextForm.WINDOWED:
         return _format_fields(reading, part)
-    metadata = {f"{part}_type": reading.type_name, f"{part}_fingerprint": reading.fingerprint}
     try:
-        data = {str(part): _to_ascii_json(reading)} if reading.is_by_schema else {}
+        text = _to_ascii_json(reading) if reading.is_by_schema else None
     except RecursionError:
-        data = {}
-    if not data:
-        metadata = {f"{part}_not_decoded": reading.note or "the data is nested too deeply"}
-    return {**data, **{name: json.dumps(text) for name, text in metadata.items() if text}}
+        text = None
+    if text is None:
+        return {f"{part}_not_decoded": json.dumps(reading.note or "the data is nested too deeply")}
+    return {
+        part: text,
+        **_schema_fields(part, reading.type_name, reading.fingerprint, reading.has_unknown_fields),
+    }
+
+
+@lru_cache(maxsize=1024)
+def _schema_fields(
+    part: RecordPart, type_name: str, fingerprint: str, has_unknown_fields: bool
+) -> dict[str, str]:
+    fields = {"type": type_name, "fingerprint": fingerprint, "has_unknown_fields": has_unknown_fields}
+    return {f"{part}_{name}": json.dumps(value) for name, value in fields.items() if value}
 
 
 def _format_fields(reading: DecodedText, part: RecordPart) -> dict[str, str]:

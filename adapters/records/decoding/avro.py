@@ -27,8 +27,10 @@ from ktui.adapters.records.decoding.registry_client import Schema
 __all__ = [
     "FAILURES",
     "UnknownType",
+    "branch_name",
     "create_reader",
     "is_plain_bytes",
+    "parse_as_field",
     "parse_avro_schema",
     "serialize_avro",
     "type_name",
@@ -63,6 +65,12 @@ def parse_avro_schema(schema: Schema) -> tuple[Any, dict[str, Any]]:
     return fastavro.parse_schema(
         prepare_schema(parse_commented_json(schema.text)), named_schemas=named
     ), named
+
+
+def parse_as_field(node: Any, named: dict[str, Any]) -> Any:
+    """Return a record whose only field, `value`, has a type from a parsed schema, and is encoded like that type."""
+    record = {"type": "record", "name": "KtuiField", "fields": [{"name": "value", "type": node}]}
+    return fastavro.parse_schema(record, named_schemas=dict(named))
 
 
 def serialize_avro(parsed: Any, content: object) -> bytes:
@@ -140,6 +148,13 @@ def type_name(parsed: Any, named: dict[str, Any]) -> str:
     if isinstance(parsed, dict):
         return str(parsed["name"]) if parsed["type"] in NAMED_TYPES else ""
     return parsed if isinstance(parsed, str) and parsed in named else ""
+
+
+def branch_name(branch: Any) -> str:
+    """Return the name of a union branch: the name of a named type, or else the type itself."""
+    if not isinstance(branch, dict):
+        return str(branch)
+    return str(branch["name"] if branch["type"] in NAMED_TYPES else branch["type"])
 
 
 def _fingerprint(parsed: Any, named: dict[str, Any]) -> str:
@@ -220,9 +235,7 @@ def _full_name(content: dict[str, Any]) -> str:
 
 def _dump_json(content: object) -> str:
     """Serialize decoded content as compact JSON. Raises ValueError for NaN and infinity."""
-    return json.dumps(
-        content, ensure_ascii=False, separators=(",", ":"), default=_json_default, allow_nan=False
-    )
+    return _ENCODER.encode(content)
 
 
 def _stringify_non_finite(content: object) -> object:
@@ -248,3 +261,8 @@ def _json_default(value: object) -> object:
         except UnicodeDecodeError:
             return {"base64": b64encode(value).decode()}
     return str(value)
+
+
+_ENCODER: Final = json.JSONEncoder(
+    ensure_ascii=False, check_circular=False, separators=(",", ":"), default=_json_default, allow_nan=False
+)

@@ -78,6 +78,8 @@ class Decoder:
         """The samples of the read whose records are decoded."""
         self._failures: dict[tuple[str, RecordPart, tuple[bytes, ...]], int] = {}
         self.is_for_filter = False
+        self.incomplete_types: set[tuple[RecordPart, str]] = set()
+        """The types that lacked a field of some decoded key or value."""
 
     def for_filter(self, formats: RecordFormats, commands: CommandReader) -> Decoder:
         """Return a decoder that raises `EvaluationPendingError` where this one would show a placeholder."""
@@ -404,17 +406,22 @@ class Decoder:
         errors = []
         for content in _candidate_payloads(data, reference, found.kind):
             try:
-                return DecodedText(
+                reading = DecodedText(
                     read(content),
                     form,
                     schema=f"schema {reference.schema}",
                     type_name=read.type_of(content),
                     fingerprint=read.fingerprint,
                     reader=read,
+                    has_unknown_fields=read.has_unknown_fields(content),
                     underlying=partial(read.read_underlying, content) if read.read_underlying else None,
                 )
             except _decode_errors(form) as error:
                 errors.append(_summarize_error(error))
+                continue
+            if reading.has_unknown_fields:
+                self.incomplete_types.add((part, reading.type_name))
+            return reading
         raise ValueError(f"cannot decode with schema {reference.schema}: {errors[0]}")
 
     def _get_reader(self, schema: Schema) -> tuple[TextForm, SchemaReader] | str:

@@ -29,7 +29,7 @@ _CONTROL_BYTES: Final = re.compile(rb"[\x00-\x08\x0b\x0c\x0e-\x1a\x1c-\x1f]")
 _SNIFFED_BYTES: Final = 256
 _ENVELOPE_START: Final = re.compile(ENVELOPE_START.encode())
 _STRUCTURED_STARTS: Final = (b"{", b"[", b'"', b"Struct{")
-_CODECS: Final = {DataFormat.GZIP: (GZIP, b"\x1f\x8b\x08"), DataFormat.ZSTD: (ZSTD, b"\x28\xb5\x2f\xfd")}
+CODECS: Final = {DataFormat.GZIP: (GZIP, b"\x1f\x8b\x08"), DataFormat.ZSTD: (ZSTD, b"\x28\xb5\x2f\xfd")}
 _SCALAR_FORMS: Final = {4: TextForm.INT32, 8: TextForm.INT64, 16: TextForm.UUID}
 _MIN_DOUBLE, _MAX_DOUBLE = 1e-12, 1e18
 """The magnitudes of plausible doubles. As integers, the same bytes have 19 digits."""
@@ -124,7 +124,7 @@ def _detect(
     if part is RecordPart.KEY and may_be_window and (window := split_window(data)):
         # MessagePack can end in a timestamp too.
         return _detect_msgpack(data) or _read_windowed(window, max_bytes)
-    for form, (_, magic) in _CODECS.items():
+    for form, (_, magic) in CODECS.items():
         if data.startswith(magic) and len(data) > 8:
             return _read_compressed(data, form, max_bytes)
     reading = _detect_msgpack(data)
@@ -162,14 +162,20 @@ def _detect_msgpack(data: bytes) -> DecodedText | None:
     return None
 
 
-def _read_compressed(data: bytes, form: DataFormat, max_bytes: int) -> DecodedText:
-    """Decompress JSON, text or MessagePack. Raises ValueError for anything else."""
+def decompress_whole(data: bytes, form: DataFormat, max_bytes: int = MAX_WHOLE_BYTES) -> bytes:
+    """Decompress data that an application compressed. Raises ValueError if it is invalid or too large."""
     try:
-        content = decompress_up_to(_CODECS[form][0], data, max_bytes)
+        content = decompress_up_to(CODECS[form][0], data, max_bytes)
     except ValueError:
         raise ValueError(f"not valid {form}") from None
     if content is None:
         raise ValueError(f"too large to decompress (over {format_limit(max_bytes)})")
+    return content
+
+
+def _read_compressed(data: bytes, form: DataFormat, max_bytes: int) -> DecodedText:
+    """Decompress JSON, text or MessagePack. Raises ValueError for anything else."""
+    content = decompress_whole(data, form, max_bytes)
     reading = (_read_json(content) or read_plain(content)) if is_text(content) else _detect_msgpack(content)
     if reading is None:
         raise ValueError(f"unknown binary format inside {form}")

@@ -1,4 +1,4 @@
-"""Converts MessagePack to JSON. This is the only module that imports msgpack."""
+"""Converts MessagePack to JSON."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ def _to_json(value: object) -> object:
     """Replace the types that JSON lacks. Binary data becomes text if it is UTF-8, and base64 otherwise."""
     match value:
         case dict():
-            return {_field_name(name): _to_json(inner) for name, inner in value.items()}
+            return {field_name(name): _to_json(inner) for name, inner in value.items()}
         case msgpack.ExtType():
             # Masks hide a value of this shape whole, because it may contain any field.
             return {"@type": f"ext {value.code}", "value": b64encode(value.data).decode()}
@@ -45,6 +45,7 @@ def _to_json(value: object) -> object:
     return value
 
 
-def _field_name(key: object) -> str:
+def field_name(key: object) -> str:
+    """Return the JSON name of a map key."""
     name = _to_json(key)
     return name if isinstance(name, str) else json.dumps(name)

@@ -11,7 +11,12 @@ from uuid import UUID
 from ktui.adapters.common.decoded_text import NULL, DecodedText, TextForm
 from ktui.adapters.records.decoding.json_text import is_json
 
-_NUMBERS: Final = {TextForm.INT32: ">i", TextForm.INT64: ">q", TextForm.FLOAT32: ">f", TextForm.FLOAT64: ">d"}
+NUMBER_LAYOUTS: Final = {
+    TextForm.INT32: ">i",
+    TextForm.INT64: ">q",
+    TextForm.FLOAT32: ">f",
+    TextForm.FLOAT64: ">d",
+}
 _HEX_WIDTH: Final = 16
 _CONTROL_CHARACTERS: Final = re.compile(r"[\x00-\x08\x0b\x0c\x0e-\x1a\x1c-\x1f]")
 
@@ -42,7 +47,7 @@ def read_plain(data: bytes | None) -> DecodedText:
     if text is not None and (text.isprintable() or not _is_binary(text)):
         return DecodedText(text, TextForm.JSON if is_json(text) else TextForm.TEXT)
     for form in (TextForm.INT32, TextForm.INT64):
-        if len(data) == struct.calcsize(_NUMBERS[form]):
+        if len(data) == struct.calcsize(NUMBER_LAYOUTS[form]):
             return read_as(data, form)
     return DecodedText(decode_text(data), TextForm.TEXT)
 
@@ -52,8 +57,8 @@ def read_as(data: bytes, form: TextForm) -> DecodedText:
 
     Numbers are big-endian, as in Kafka's serializers.
     """
-    if form in _NUMBERS:
-        layout = _NUMBERS[form]
+    if form in NUMBER_LAYOUTS:
+        layout = NUMBER_LAYOUTS[form]
         if len(data) != struct.calcsize(layout):
             raise ValueError(f"{form} requires {struct.calcsize(layout)} bytes, got {len(data)}")
         return DecodedText(str(struct.unpack(layout, data)[0]), form)
@@ -72,7 +77,7 @@ def read_as(data: bytes, form: TextForm) -> DecodedText:
 def possible_forms(data: bytes) -> tuple[TextForm, ...]:
     """Return the formats in which the bytes can be shown, starting with text and hex."""
     forms = [TextForm.TEXT, TextForm.HEX]
-    for form in (TextForm.JSON, *_NUMBERS, TextForm.UUID):
+    for form in (TextForm.JSON, *NUMBER_LAYOUTS, TextForm.UUID):
         try:
             read_as(data, form)
         except ValueError:

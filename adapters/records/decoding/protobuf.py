@@ -12,6 +12,7 @@ import json
 from collections.abc import Iterable, Iterator
 from dataclasses import replace
 from functools import cache
+from hashlib import blake2b
 from typing import Any, Final
 
 from google.protobuf import descriptor_pb2, descriptor_pool, json_format, message, message_factory
@@ -33,6 +34,7 @@ WELL_KNOWN: Final = frozenset(BUILTIN_DESCRIPTORS)
 """The names of the files that any schema may import."""
 _MAX_PATH_LENGTH: Final = 32
 _FIRST_MESSAGE_PATH: Final = (0,)
+_ENCODER: Final = json.JSONEncoder(ensure_ascii=False, check_circular=False, separators=(",", ":"))
 
 
 def build_file_descriptor(schema: Schema) -> tuple[Any, Any]:
@@ -78,6 +80,8 @@ def create_reader(schema: Schema) -> SchemaReader:
 
     def resolve_class(payload: bytes) -> tuple[Any, int]:
         """Return the message class for a payload, and the offset at which the message starts."""
+        if payload[:1] == b"\0":
+            return class_at(default_path), 1
         if reference := type_reference(payload):
             return class_at(find_path(reference[3:].decode())), len(reference)
         path, start = message_path(payload)
@@ -86,12 +90,43 @@ def create_reader(schema: Schema) -> SchemaReader:
     def read_underlying(payload: bytes) -> str:
         kind, start = resolve_class(payload)
         content = writer.to_json(kind.FromString(payload[start:]))
-        return json.dumps(content, ensure_ascii=False, separators=(",", ":"))
+        return _ENCODER.encode(content)
 
     reader = SchemaReader(
-        read_underlying, lambda payload: str(resolve_class(payload)[0].DESCRIPTOR.full_name)
+        read_underlying,
+        lambda payload: str(resolve_class(payload)[0].DESCRIPTOR.full_name),
+        _fingerprint(messages),
+        has_unknown_fields=lambda payload: _has_unknown_fields(payload, *resolve_class(payload)),
     )
     return _with_connect_types(reader, messages)
+
+
+def _has_unknown_fields(payload: bytes, kind: Any, start: int) -> bool:
+    content = kind.FromString(payload[start:])
+    size = len(content.SerializePartialToString())
+    content.DiscardUnknownFields()
+    return len(content.SerializePartialToString()) != size
+
+
+def _describe_values(field: Any) -> str:
+    """Return the message type of a field, or the names and numbers of its enum."""
+    if field.enum_type is not None:
+        return str(sorted((value.number, value.name) for value in field.enum_type.values))
+    return "" if field.message_type is None else str(field.message_type.full_name)
+
+
+def _fingerprint(messages: Iterable[Any]) -> str:
+    """Return a hash that is equal for schemas whose messages have the same field numbers, names and types."""
+    layouts: dict[str, list[tuple[int, str, int, str]]] = {}
+    pending = [found for _, found in _walk_messages(messages, ())]
+    while pending:
+        found = pending.pop()
+        if found.full_name not in layouts:
+            layouts[found.full_name] = sorted(
+                (each.number, each.name, each.type, _describe_values(each)) for each in found.fields
+            )
+            pending += [each.message_type for each in found.fields if each.message_type]
+    return blake2b(json.dumps(layouts, sort_keys=True).encode(), digest_size=8).hexdigest()
 
 
 def _with_connect_types(reader: SchemaReader, messages: Iterable[Any]) -> SchemaReader:

@@ -9,15 +9,17 @@ from __future__ import annotations
 from base64 import b64encode
 from collections.abc import Callable
 from copy import copy
+from functools import partial
 from types import NoneType
 from typing import Any, Final
 
 from ktui.adapters.common.decoded_text import TYPE_FIELD
 from ktui.adapters.common.exact_json import ExactFloat
 from ktui.adapters.records.decoding.avro import (
-    NAMED_TYPES,
+    branch_name,
     create_reader,
     is_plain_bytes,
+    parse_as_field,
     parse_avro_schema,
     serialize_avro,
     type_name,
@@ -30,7 +32,8 @@ from ktui.adapters.records.decoding.avro_logical import (
 )
 from ktui.adapters.records.decoding.avro_types import underlying_value
 from ktui.adapters.records.decoding.registry_client import Schema
-from ktui.adapters.records.encoding.encoder import Encode, Encoder, bytes_from_json
+from ktui.adapters.records.encoding.avro_patch import AvroPatcher
+from ktui.adapters.records.encoding.encoder import Encode, Encoder, Patch, bytes_from_json
 from ktui.adapters.records.encoding.errors import SchemaMismatchError, field_path, type_mismatch
 
 _BITS: Final = {"int": 31, "long": 63}
@@ -71,7 +74,26 @@ def create_encoder(schema: Schema) -> Encoder:
         reader=create_reader(schema),
         encode_read=make_encode(_AvroConverter(named, is_strict=True)),
         types=types,
+        patch=_create_patch(parsed, named),
     )
+
+
+def _create_patch(parsed: Any, named: dict[str, Any]) -> Patch:
+    converter = _AvroConverter(named, is_strict=True)
+    records: dict[object, Any] = {}
+
+    def serialize(node: Any, value: object) -> bytes:
+        key = node if isinstance(node, str) else id(node)
+        if key not in records:
+            records[key] = parse_as_field(node, named)
+        return serialize_avro(records[key], {"value": value})
+
+    patcher = AvroPatcher(
+        named,
+        lambda node, content, path: serialize(node, converter.convert(node, content, path)),
+        lambda field, path: serialize(field["type"], converter.convert_field(field, {}, path)),
+    )
+    return partial(patcher.patch_bytes if is_plain_bytes(parsed) else patcher.patch, parsed)
 
 
 class _AmbiguousUnionError(SchemaMismatchError):
@@ -134,7 +156,7 @@ class _AvroConverter:
             if matches and not self._is_strict and self._plain_type(branch) not in _RECORDS:
                 continue
             try:
-                matches.append((_branch_name(branch), self.convert(branch, content, path)))
+                matches.append((branch_name(branch), self.convert(branch, content, path)))
             except _AmbiguousUnionError:
                 raise
             except SchemaMismatchError as error:
@@ -161,7 +183,7 @@ class _AvroConverter:
         if not isinstance(content, dict):
             return None
         for branch in branches:
-            name = _branch_name(branch)
+            name = branch_name(branch)
             if content.get(TYPE_FIELD) == name and self._plain_type(branch) in _RECORDS:
                 return name, self.convert(branch, content, path)
             if content.keys() == {name}:
@@ -263,11 +285,10 @@ class _AvroConverter:
             if name not in fields and (name, content[name]) != (TYPE_FIELD, node["name"]):
                 raise SchemaMismatchError(field_path(path, name), f"{node['name']} has no such field")
         return {
-            name: self._convert_field(field, content, field_path(path, name))
-            for name, field in fields.items()
+            name: self.convert_field(field, content, field_path(path, name)) for name, field in fields.items()
         }
 
-    def _convert_field(self, field: Any, content: dict[str, object], path: str) -> object:
+    def convert_field(self, field: Any, content: dict[str, object], path: str) -> object:
         """Convert one field of a record, using its default if the field is missing."""
         if field["name"] in content:
             return self.convert(field["type"], content[field["name"]], path)
@@ -316,20 +337,13 @@ def _require_one_reading(node: Any, text: str, data: bytes, path: str, *, is_nes
     )
 
 
-def _branch_name(branch: Any) -> str:
-    """Return the name of a union branch: the name of a named type, or else the type itself."""
-    if not isinstance(branch, dict):
-        return str(branch)
-    return str(branch["name"] if branch["type"] in NAMED_TYPES else branch["type"])
-
-
 def _describe_type(schema: Any) -> str:
     """Return the name of an Avro type, with its logical type, for use in an error message."""
     if not isinstance(schema, dict):
         return str(schema)
     logical = schema.get("logicalType")
     return (
-        _branch_name(schema)
+        branch_name(schema)
         if logical in (None, FLOAT_LOGICAL_TYPE)
-        else f"{_branch_name(schema)} ({logical.removeprefix(PRIVATE_PREFIX)})"
+        else f"{branch_name(schema)} ({logical.removeprefix(PRIVATE_PREFIX)})"
     )

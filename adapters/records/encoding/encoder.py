@@ -11,6 +11,8 @@ from ktui.adapters.common.decoded_text import SchemaReader
 
 Encode = Callable[[object], bytes]
 """A function that encodes JSON to a payload. It raises `SchemaMismatchError` for a field that does not match."""
+Patch = Callable[[bytes, object, object], bytes]
+"""A function that applies an edit to a payload, given its JSON and the edited JSON from `restore_unchanged`."""
 
 
 class Encoder(NamedTuple):
@@ -27,6 +29,8 @@ class Encoder(NamedTuple):
     """
     types: tuple[str, ...] = ()
     """The names of the types that can be encoded. Empty if the types have no names."""
+    patch: Patch | None = None
+    """The function that edits a payload and keeps the rest."""
 
 
 def bytes_from_json(content: object, encoding: str = "utf-8") -> bytes | None:
@@ -46,3 +50,13 @@ def bytes_from_json(content: object, encoding: str = "utf-8") -> bytes | None:
             except binascii.Error:
                 return None
     return None
+
+
+def bytes_to_json(data: bytes | None) -> str | dict[str, str] | None:
+    """Convert bytes to a string if they are UTF-8, or to `{"base64": …}` otherwise. None stays None."""
+    if data is None:
+        return None
+    try:
+        return data.decode()
+    except UnicodeDecodeError:
+        return {"base64": base64.b64encode(data).decode()}

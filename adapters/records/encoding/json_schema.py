@@ -25,6 +25,7 @@ from ktui.adapters.records.decoding.json_schema import connect_schema, create_js
 from ktui.adapters.records.decoding.registry_client import Schema
 from ktui.adapters.records.encoding.encoder import Encoder
 from ktui.adapters.records.encoding.errors import SchemaMismatchError, field_path, type_mismatch
+from ktui.adapters.records.encoding.json_patch import patch_json
 
 _MAX_MESSAGE_LENGTH: Final = 200
 
@@ -108,11 +109,15 @@ def create_encoder(schema: Schema) -> Encoder:
         check(parse_json_last_wins(text))
         return text
 
+    def patch(payload: bytes, before: object, after: object) -> bytes:
+        text = patch_json(payload.decode(), before, after, convert(after, types, write_logical))
+        check(parse_json_last_wins(text))
+        return text.encode()
+
     if types is None:
-        return Encoder(encode, reader=SchemaReader(read))
-    return Encoder(
-        encode, reader=SchemaReader(lambda payload: displayed(read(payload).encode()), read_underlying=read)
-    )
+        return Encoder(encode, reader=SchemaReader(read), patch=patch)
+    reader = SchemaReader(lambda payload: displayed(read(payload).encode()), read_underlying=read)
+    return Encoder(encode, reader=reader, patch=patch)
 
 
 def _reference_registry(schema: Schema) -> Any:

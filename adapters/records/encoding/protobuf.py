@@ -18,8 +18,9 @@ from ktui.adapters.records.decoding.protobuf_types import connect_schema
 from ktui.adapters.records.decoding.registry_client import Schema
 from ktui.adapters.records.encoding.encoder import Encoder
 from ktui.adapters.records.encoding.errors import SchemaMismatchError, field_path, type_mismatch
+from ktui.adapters.records.encoding.protobuf_fields import find_field, is_map, is_repeated, is_well_known_type
+from ktui.adapters.records.encoding.protobuf_patch import patch_message
 
-_REPEATED: Final = descriptor_pb2.FieldDescriptorProto.LABEL_REPEATED
 _PARSE_ERRORS: Final = (json_format.Error, ValueError, TypeError, LookupError, AttributeError)
 _EXAMPLES: Final = {
     "google.protobuf.Timestamp": "2026-01-31T12:00:00Z", "google.protobuf.Duration": "1.5s",
@@ -37,13 +38,21 @@ def create_encoder(schema: Schema) -> Encoder:
     message_class = message_factory.GetMessageClass(descriptor)
     builder, logical_types = _MessageBuilder(pool), connect_schema(descriptor)
 
-    def encode(content: object) -> bytes:
+    def build(content: object) -> Any:
         message = message_class()
         builder.fill(message, convert(content, logical_types, write_logical))
+        return message
+
+    def encode(content: object) -> bytes:
+        return bytes(build(content).SerializeToString())
+
+    def patch(payload: bytes, before: object, after: object) -> bytes:
+        message, edited = message_class.FromString(payload), build(after)
+        patch_message(message, build(before), edited, before, after)
         return bytes(message.SerializeToString())
 
     types = message_names(file) if schema.message is None else (str(descriptor.full_name),)
-    return Encoder(encode, path, create_reader(schema), types=types)
+    return Encoder(encode, path, create_reader(schema), types=types, patch=patch)
 
 
 class _MessageBuilder:
@@ -71,7 +80,7 @@ class _MessageBuilder:
 
     def _find_mismatch(self, descriptor: Any, content: object, path: str) -> SchemaMismatchError | None:
         """Return the error for the first field that fails to parse on its own, or None if every field parses."""
-        if _is_well_known_type(descriptor) or not isinstance(content, dict):
+        if is_well_known_type(descriptor) or not isinstance(content, dict):
             example = _EXAMPLES.get(descriptor.full_name)
             return type_mismatch(
                 f"{descriptor.full_name}{f' such as {example}' if example else ''}", path, content
@@ -79,7 +88,7 @@ class _MessageBuilder:
         for name, value in content.items():
             if self._is_valid_field(descriptor, name, value):
                 continue
-            field, child_path = _find_field(descriptor, name), field_path(path, name)
+            field, child_path = find_field(descriptor, name), field_path(path, name)
             if field is None:
                 return SchemaMismatchError(child_path, f"{descriptor.full_name} has no such field")
             return self._field_mismatch(descriptor, field, name, value, child_path)
@@ -89,10 +98,10 @@ class _MessageBuilder:
         self, descriptor: Any, field: Any, name: str, value: object, path: str
     ) -> SchemaMismatchError:
         """Return the error for an invalid field, narrowed to one element if the field is repeated or a map."""
-        if not _is_repeated(field):
+        if not is_repeated(field):
             return self._value_mismatch(field, value, path)
         expected_type, is_collection = f"array of {_describe_type(field)}", isinstance(value, list)
-        if _is_map(field):
+        if is_map(field):
             expected_type, is_collection = (
                 f"map<{', '.join(map(_describe_type, field.message_type.fields))}>",
                 isinstance(value, dict),
@@ -126,37 +135,27 @@ def _find_non_object(descriptor: Any, content: object, path: str) -> SchemaMisma
 
     Protobuf itself accepts an empty string or list as an empty message.
     """
-    if _is_well_known_type(descriptor):
+    if is_well_known_type(descriptor):
         return None
     if not isinstance(content, dict):
         return type_mismatch(descriptor.full_name, path, content)
     for name, value in content.items():
-        field = _find_field(descriptor, name)
+        field = find_field(descriptor, name)
         if field is None or field.message_type is None or value is None:
             continue
         child_path, item_type = field_path(path, name), field.message_type
         parts: Iterable[tuple[str, object, object]] = ((child_path, value, None),)
-        if _is_repeated(field):
+        if is_repeated(field):
             parts = (
                 _split_elements(value, child_path)
-                if isinstance(value, dict if _is_map(field) else list)
+                if isinstance(value, dict if is_map(field) else list)
                 else ()
             )
-            item_type = item_type.fields_by_name["value"].message_type if _is_map(field) else item_type
+            item_type = item_type.fields_by_name["value"].message_type if is_map(field) else item_type
         for item_path, item, _ in parts if item_type is not None else ():
             if (mismatch := _find_non_object(item_type, item, item_path)) is not None:
                 return mismatch
     return None
-
-
-def _is_well_known_type(descriptor: Any) -> bool:
-    """Return whether a message is a `google.protobuf` type, which has its own JSON mapping."""
-    return bool(descriptor.full_name.startswith("google.protobuf."))
-
-
-def _find_field(descriptor: Any, name: str) -> Any:
-    """Return the field with this name or JSON name, or None."""
-    return next((field for field in descriptor.fields if name in (field.json_name, field.name)), None)
 
 
 def _split_elements(collection: Any, path: str) -> Iterator[tuple[str, object, object]]:
@@ -174,19 +173,6 @@ def _encode_zigzag(number: int) -> bytes:
         encoded.append(number & 0x7F | 0x80)
         number >>= 7
     return bytes((*encoded, number))
-
-
-def _is_map(field: Any) -> bool:
-    return field.message_type is not None and bool(field.message_type.GetOptions().map_entry)
-
-
-def _is_repeated(field: Any) -> bool:
-    """Return whether a field is repeated.
-
-    Older protobuf releases only have `label`, which newer releases deprecate.
-    """
-    is_repeated = getattr(field, "is_repeated", None)
-    return bool(field.label == _REPEATED if is_repeated is None else is_repeated)
 
 
 def _describe_type(field: Any) -> str:

@@ -69,9 +69,9 @@ class GroupCounter:
         if self._has_overlap:
             yield "The rows overlap, because some records have several values."
         if self._has_undecodable and any(field.source == "key-path" for field in self._fields):
-            yield "Some keys or values could not be decoded. Use a schema or a decoder command."
+            yield "Some keys or values could not be decoded. They need a schema that fits, or a decoder command."
         elif self._has_undecodable:
-            yield "Some values are not JSON. Decode them with --value-format, a schema or a decoder command."
+            yield "Some values are not JSON. They need --value-format, a schema that fits, or a decoder command."
 
     def result(self) -> RecordCounts:
         """Return the groups by time if a field is a time, and otherwise with the largest first."""

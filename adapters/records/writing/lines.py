@@ -13,6 +13,7 @@ from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.exact_json import DuplicateFieldError, describe_json_error, parse_json
 from ktui.adapters.common.text_files import UTF_8_BOM, is_utf_16
+from ktui.adapters.records.encoding.copies import decoded_section, resolve_without_schema
 from ktui.adapters.records.writing.new_records import Header, NewRecord
 from ktui.frozen import frozen
 
@@ -209,7 +210,9 @@ class JsonLineParser:
         """Raise ValueError if the JSON object is not a record, or has unknown fields or incomplete data."""
         if document.keys() >= _KCAT_FIELDS:
             raise ValueError(
-                "this is `kcat -J` output. Convert it with `jq -c '{key, value: .payload}'`, which drops the headers"
+                "this is `kcat -J` output, which corrupts binary keys and values. Export the records with "
+                "`ktui tail --json`. If they are all text, you can convert them with "
+                "`jq -c '{key, value: .payload}'`, which drops the headers"
             )
         unknown = next((name for name in document if name not in _FIELDS), None)
         if unknown is not None:
@@ -255,9 +258,15 @@ def _encode_part(
 ) -> bytes | None:
     """Return the bytes of a JSON line's key or value, encoded with its schema if there is one."""
     encoder = None if encoders is None else encoders.for_part(part)
-    if encoder is not None:
-        return encoder.encode_document(document, part, headers)
-    return _json_to_bytes(document.get(part), f'"{part}"')
+    try:
+        if encoder is not None:
+            return encoder.encode_document(document, part, headers)
+        data = _json_to_bytes(document.get(part), f'"{part}"')
+        if "decoded" in document and part in decoded_section(document):
+            return resolve_without_schema(document, part, data)
+    except RecursionError:
+        raise ValueError(f"the {part} is nested too deeply") from None
+    return data
 
 
 LineParser = TextLineParser | JsonLineParser

@@ -8,7 +8,6 @@ from ktui.adapters.common.exact_json import (
     parse_json,
     parse_json_last_wins,
     reject_duplicate_fields,
-    restore_unchanged,
 )
 
 
@@ -40,27 +39,3 @@ def test_a_duplicate_json_field_is_detected_in_linear_time() -> None:
     with pytest.raises(DuplicateFieldError, match='the field "f999" appears twice'):
         reject_duplicate_fields([(name, 0) for name in (*names, Name("f999"))])
     assert Name.compared < 10 * len(names)
-
-
-@pytest.mark.parametrize(
-    ("given", "original", "made"),
-    [
-        ('{"b":1,"a":2}', '{"a":2,"b":1}', None),
-        ('{"id":1234567890123456800,"n":5,"r":1.1}', '{"id":1234567890123456789,"n":5.0,"r":1.10}', None),
-        ('{"sum":12345678901234567.11}', '{"sum":12345678901234567.89}', '{"sum":12345678901234567.11}'),
-        ('{"id":1234567890123456800,"n":6}', '{"id":1234567890123456789,"n":5}',
-         '{"id":1234567890123456789,"n":6}'),
-        ('{"a":true}', '{"a":1}', '{"a":true}'),
-        ('{"a":1}', '{"a":1,"b":null}', '{"a":1}'),
-        ('[1,2]', '[1]', '[1,2]'),
-        ('["1"]', '[1]', '["1"]'),
-        ('[null,"NaN",[]]', '[null,"NaN",[]]', None),
-    ],
-)  # fmt: skip
-def test_edited_json_keeps_the_original_form_of_unchanged_values(
-    given: str, original: str, made: str | None
-) -> None:
-    """`made` is None if only jq's formatting differs from the original."""
-    before = parse_json(original)
-    found = restore_unchanged(parse_json(given), before)
-    assert found is before if made is None else dump_exact_json(found) == made

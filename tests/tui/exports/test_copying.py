@@ -281,6 +281,7 @@ async def test_reencoded_union_keeps_its_branch_and_is_refused_if_that_is_unknow
         await copied(stub, payment, payment, b"\x02\x0e", untyped)
 
     def as_exported_by_0_4(line: Any) -> None:
+        del line["decoded"]["value_digest"]
         del line["decoded"]["value"]["cents"]["@type"]
 
     assert await copied(stub, payment, payment, b"\x02\x0e", as_exported_by_0_4) == b"\x02\x0e"
@@ -288,13 +289,14 @@ async def test_reencoded_union_keeps_its_branch_and_is_refused_if_that_is_unknow
     assert await copied(stub, day, day, b"\x02\x0e") == b"\x02\x0e"
 
 
-async def test_produce_refuses_an_exported_avro_record_whose_value_was_not_decoded_or_was_edited(
+async def test_produce_refuses_an_exported_avro_record_whose_value_was_not_decoded_or_was_edited_without_a_digest(
     stub: StubRegistry,
 ) -> None:
     def by_no_registry(line: Any) -> None:
         del line["decoded"]
 
     def deleted(line: Any) -> None:
+        del line["decoded"]["value_digest"]
         line["value"] = None
 
     with pytest.raises(
@@ -304,6 +306,7 @@ async def test_produce_refuses_an_exported_avro_record_whose_value_was_not_decod
         await copied(stub, avro(CHARGE), avro(CHARGE), b"\x0e", by_no_registry)
 
     def other(line: Any) -> None:
+        del line["decoded"]["value_digest"]
         line["value"] = {"cents": 8}
 
     with pytest.raises(ConfigError, match='line 2: "value" is null, but "decoded" also has a value; remove'):

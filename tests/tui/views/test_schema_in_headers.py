@@ -28,7 +28,7 @@ async def test_every_record_view_decodes_keys_and_values_whose_schema_ids_are_in
         decoder = Decoder(SchemaRegistry(stub.url))
         await decoder.prepare([one])
     decoded = json.loads(record_line(one, decoder))["decoded"]
-    assert {name: value for name, value in decoded.items() if "fingerprint" not in name} == {
+    assert {name: value for name, value in decoded.items() if not name.endswith(("fingerprint", "digest"))} == {
         "key": {"id": 7}, "key_type": "shop.Order", "value": {"id": 8}, "value_type": "shop.Order",
     }  # fmt: skip
     line = tail_text.record_line(one, None, decoder)

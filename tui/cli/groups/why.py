@@ -17,12 +17,12 @@ from ktui.adapters.groups.causes.rules import diagnose_lag
 from ktui.adapters.live.oneshot import open_cluster, require_topics
 from ktui.adapters.mirror.inspection import StandbyAwareInspection
 from ktui.adapters.parsing.timestamps import iso_utc
+from ktui.adapters.records.encoding.encoder import bytes_to_json
 from ktui.tui.cli.exits import ExitCode, print_error
 from ktui.tui.cli.fitting.prose import wrap
 from ktui.tui.cli.fitting.width import output_width
 from ktui.tui.cli.guarded_clusters import with_known_profiles
 from ktui.tui.cli.printing import print_json, print_text
-from ktui.tui.exports.record_json import bytes_to_json
 from ktui.tui.text.formats import age
 from ktui.tui.text.internal_topics import no_groups_reason
 from ktui.tui.text.sanitise import safe

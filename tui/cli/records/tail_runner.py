@@ -188,6 +188,7 @@ async def tail_topic(
                 _set_topic_width(columns, engine)
                 await printer.print_remaining(records)
             records.dropped = engine.state.matched - printer.begun
+            _print_schema_hints(decoder, as_json=as_json)
             _print_summary(
                 engine.state.view(), StopReason.INTERRUPT, as_json=as_json, printed=progress.printed
             )
@@ -197,6 +198,7 @@ async def tail_topic(
     if not as_json and printer.first is not None and not engine.view.hints:
         for hint in tail_text.format_hints(printer.first, decoder):
             print_error(f"note: {hint}")
+    _print_schema_hints(decoder, as_json=as_json)
     return _finish(engine, as_json=as_json, printed=progress.printed)
 
 
@@ -237,6 +239,7 @@ async def query_topic(
         raise
     finally:
         await brokers.close()
+    _print_schema_hints(decoder, as_json=as_json)
     if spec.query.count_by is None:
         await printer.finish(runner.view)
     await _print_counts(runner, as_json=as_json, as_csv=as_csv)
@@ -409,6 +412,12 @@ class _RecordPrinter:
             async with asyncio.timeout(_FLUSH_TIMEOUT_S):
                 async for batch in records:
                     await self.print(batch)
+
+
+def _print_schema_hints(decoder: Decoder | None, *, as_json: bool) -> None:
+    """Say once if a schema lacked fields. In JSON, each line says so itself."""
+    for hint in () if as_json else tail_text.schema_hints(decoder):
+        print_error(f"note: {hint}")
 
 
 def _print_summary(

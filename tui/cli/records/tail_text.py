@@ -180,6 +180,15 @@ def format_hints(record: Record, decoder: Decoder | None) -> Iterator[str]:
             yield f"The {part}s {describe_data(data, part, has_schema=has_schema_prefix(data))}."
 
 
+def schema_hints(decoder: Decoder | None) -> Iterator[str]:
+    """Yield advice for each Protobuf message that lacked fields of the records that it decoded."""
+    for part, name in sorted(decoder.incomplete_types) if decoder else ():
+        yield (
+            f"Some {part}s have fields that {safe(name)} lacks, which are not shown. The schema is older than the "
+            "producer's, or describes another message."
+        )
+
+
 def _format_as(data: bytes, limit: int | None, form: TextForm) -> str:
     """Format the data in the given text form, or as raw data if it is not valid in that form."""
     try:

@@ -53,6 +53,7 @@ def test_exported_record_has_both_the_decoded_value_and_the_original_bytes(
 ) -> None:
     (line,) = record_line(record(0, value=data), AUTO).splitlines()
     document = json.loads(line)
+    assert document["decoded"].pop("value_digest")
     assert document.pop("decoded") == {"value": content, "value_format": name}
     assert document == json.loads(record_line(record(0, value=data), Decoder()))
 

@@ -96,6 +96,7 @@ async def test_byte_notation_is_searched_only_on_request(text, form, expected):
 
 def test_json_keeps_the_hexadecimal_form_of_a_readable_key():
     decoded = json.loads(record_line(ORDERS[0], Decoder(formats=AUTO_FORMATS)))["decoded"]
+    assert decoded.pop("key_digest")
     assert decoded == {"key": f"0x{ORDERS[0].key.hex()}", "key_format": "hex"}
 
 

@@ -60,7 +60,7 @@ def test_produce_refuses_utf_16_input_at_the_first_line(encoding: str) -> None:
 
 
 def test_produce_accepts_an_exported_json_line_that_is_much_longer_than_its_record() -> None:
-    many = {"value": [{"a_long_name": number} for number in range(100_000)]}
+    many = {"value": [{"a_long_name": number} for number in range(100_000)], "value_type": "Many"}
     line = written(decoded=many)
     assert len(line) < JsonLineParser().max_line_bytes(200_000)
     assert JsonLineParser().parse_line(line, 1) == NewRecord(b"v", b"k")
@@ -115,7 +115,7 @@ def test_produce_skips_blank_json_lines() -> None:
         (b'{"a": ', "invalid JSON"),
         (
             b'{"topic": "t", "tstype": "create", "ts": 1, "headers": [], "key": "k", "payload": "v"}',
-            r"`kcat -J` output\. Convert it with `jq -c '\{key, value: \.payload\}'`",
+            r"`kcat -J` output, which corrupts binary.*all text, .* with `jq -c '\{key, value: \.payload\}'`",
         ),
         (written(masked=["value"]), "the value was masked when it was read"),
         (b"[" * 100_000, "invalid JSON"),

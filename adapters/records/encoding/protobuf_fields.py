@@ -1,0 +1,32 @@
+"""Questions about the fields of Protobuf descriptors."""
+
+from __future__ import annotations
+
+from typing import Any, Final
+
+from google.protobuf import descriptor_pb2
+
+_REPEATED: Final = descriptor_pb2.FieldDescriptorProto.LABEL_REPEATED
+
+
+def is_well_known_type(descriptor: Any) -> bool:
+    """Return whether a message is a `google.protobuf` type, which has its own JSON mapping."""
+    return bool(descriptor.full_name.startswith("google.protobuf."))
+
+
+def find_field(descriptor: Any, name: str) -> Any:
+    """Return the field with this name or JSON name, or None."""
+    return next((field for field in descriptor.fields if name in (field.json_name, field.name)), None)
+
+
+def is_map(field: Any) -> bool:
+    return field.message_type is not None and bool(field.message_type.GetOptions().map_entry)
+
+
+def is_repeated(field: Any) -> bool:
+    """Return whether a field is repeated.
+
+    Older protobuf releases only have `label`, which newer releases deprecate.
+    """
+    repeats = getattr(field, "is_repeated", None)
+    return bool(field.label == _REPEATED if repeats is None else repeats)
