@@ -77,7 +77,8 @@ class EditableFormat:
             raise ValueError(f"not valid {self._form}")
         stored = convert(after, envelope["schema"], write_logical)
         _check_connect_fields(envelope["schema"], self.content, after, "")
-        return patch_json(text, *({**envelope, "payload": each} for each in (self.content, after, stored)))
+        before = envelope | {"payload": self.content}
+        return patch_json(text, before, envelope | {"payload": after}, envelope | {"payload": stored})
 
     def _write_scalar(self, after: object) -> bytes:
         if self._form in NUMBER_LAYOUTS and not isinstance(after, bool):

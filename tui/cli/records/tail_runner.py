@@ -188,17 +188,16 @@ async def tail_topic(
                 _set_topic_width(columns, engine)
                 await printer.print_remaining(records)
             records.dropped = engine.state.matched - printer.begun
-            _print_schema_hints(decoder, as_json=as_json)
             _print_summary(
                 engine.state.view(), StopReason.INTERRUPT, as_json=as_json, printed=progress.printed
             )
         raise
     finally:
         await brokers.close()
+        _print_schema_hints(decoder, as_json=as_json)
     if not as_json and printer.first is not None and not engine.view.hints:
         for hint in tail_text.format_hints(printer.first, decoder):
             print_error(f"note: {hint}")
-    _print_schema_hints(decoder, as_json=as_json)
     return _finish(engine, as_json=as_json, printed=progress.printed)
 
 
