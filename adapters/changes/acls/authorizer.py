@@ -15,6 +15,7 @@ from ktui.adapters.acls.model import ANY_NAME, CLUSTER_NAME, AclEntry, ResourceK
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import SubjectKind
 from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.broker_configs import describe_broker_configs
@@ -69,8 +70,14 @@ class Authorizer:
     is_caller_super: bool | None
 
 
-async def fetch_settings(admin: AdminClient, broker: int) -> AuthorizerSettings:
-    """Read a broker's authorizer settings. Raises AuthorizationError without DescribeConfigs on Cluster."""
+async def fetch_settings(admin: AdminClient, brokers: Mapping[int, str]) -> AuthorizerSettings:
+    """Read the settings of one of these brokers. Raises AuthorizationError without DescribeConfigs on Cluster."""
+
+    async def connected_broker(link: Link) -> int:
+        # That broker has just responded, and needs no new connection.
+        return min(brokers, key=lambda broker: brokers[broker] != str(link.address))
+
+    broker = await admin.client.on_any_broker(ApiKey.DESCRIBE_CONFIGS, connected_broker)
     describe = partial(describe_broker_configs, broker_id=broker, keys=_KEYS)
     configs = await admin.client.on_broker(ApiKey.DESCRIBE_CONFIGS, broker, describe)
     values = {key: config.value or "" for key, config in configs.items()}

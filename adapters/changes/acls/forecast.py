@@ -77,7 +77,7 @@ async def forecast_acl_change(
         gone = set(deleted)
         after = [acl for acl in dict.fromkeys((*acls, *created)) if acl not in gone]
         change = _Change(acls, after, created or deleted, is_creation=bool(created))
-        return await _forecast(admin, change, context.principal, sorted(context.identity.brokers))
+        return await _forecast(admin, change, context.principal, context.identity.brokers)
 
     async def measure(admin: AdminClient) -> tuple[Harm, ...]:
         return (await forecast(admin, await fetch_current_acls(admin))).harms
@@ -131,7 +131,7 @@ def _without_acls(kind: str, names: Iterable[str], acls: Sequence[AclEntry]) -> 
 
 
 async def _forecast(
-    admin: AdminClient, change: _Change, caller: str | None, brokers: Sequence[int]
+    admin: AdminClient, change: _Change, caller: str | None, brokers: Mapping[int, str]
 ) -> AclForecast:
     edges = uncovered_acls(change.entries, change.fewer)
     if not edges and not change.touches_cluster:
@@ -211,12 +211,16 @@ def _access_harm(
 
 
 async def _investigate(
-    admin: AdminClient, change: _Change, edges: Sequence[AclEntry], caller: str | None, brokers: Sequence[int]
+    admin: AdminClient,
+    change: _Change,
+    edges: Sequence[AclEntry],
+    caller: str | None,
+    brokers: Mapping[int, str],
 ) -> tuple[Authorizer, dict[str, Usage]]:
     """Read the evidence in at most three round trips, and stop as soon as the change is known to be harmless."""
 
     async def read_settings() -> AuthorizerSettings:
-        found = unknown_to_none(await best_effort(fetch_settings(admin, brokers[0]))) if brokers else None
+        found = unknown_to_none(await best_effort(fetch_settings(admin, brokers))) if brokers else None
         return found or AuthorizerSettings()
 
     async def observe(reading: Awaitable[list[Observation]]) -> list[Observation]:
@@ -240,7 +244,7 @@ async def _read_usage(
     change: _Change,
     edges: Sequence[AclEntry],
     authorizer: Authorizer,
-    brokers: Sequence[int],
+    brokers: Mapping[int, str],
 ) -> dict[str, Usage]:
     """Find which of the affected resources are in use, and others without ACLs if those are needed as evidence."""
     kinds = {entry.kind for entry in edges}
