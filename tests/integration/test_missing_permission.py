@@ -239,7 +239,7 @@ def test_acls_can_be_created_and_deleted_in_the_console(guarded: Sandbox) -> Non
         terminal.press("enter")
         terminal.wait_for("1 of ", 20)
         terminal.press("ctrl+d")
-        change(terminal, "- Allow User:bob Read on Topic orders", "User:bob", "Deleted 1 ACL")
+        change(terminal, "- Allow User:bob Read on Topic orders", "User:bob and open access", "Deleted 1 ACL")
         wait_until(lambda: described_acls(guarded) == before, SERVER_PATIENCE_S, "the rule is gone")
 
 
