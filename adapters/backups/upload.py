@@ -38,8 +38,8 @@ class Upload:
         """`configs` and `ends` are the target's effective configs and its end offsets."""
         self.written = 0
         """The number of acknowledged records."""
-        self.has_unacknowledged = False
-        """Whether records may have been stored without an acknowledgement."""
+        self.unknown = 0
+        """The number of records that may have been stored without an acknowledgement."""
         self.is_exact = True
         """False if a broker acknowledged a batch without its offset. A translation can then be too low."""
         self._total = backup.record_count
@@ -106,7 +106,11 @@ class Upload:
 
     async def _send(self, producer: Producer, turn: Sequence[_MarkedBatch]) -> None:
         """Send one batch per partition. Each batch's own offset is used, because others may write in between."""
-        await producer.send([marked.batch for marked in turn])
+        try:
+            await producer.send([marked.batch for marked in turn])
+        finally:  # After a cancellation, some batches are acknowledged and others are in flight.
+            self.written += sum(batch.records.count for batch, _ in turn if batch.is_acknowledged)
+            self.unknown += sum(batch.records.count for batch, _ in turn if batch.is_unknown)
         rewind = self.rewind_error(
             {one.partition: one.base_offset for one, _ in turn if one.base_offset is not None}
         )
@@ -116,9 +120,6 @@ class Upload:
                 base = self._ends[batch.partition] if batch.base_offset is None else batch.base_offset
                 self._translated |= {(batch.partition, old): base + index for old, index in marks.items()}
                 self._ends[batch.partition] = base + batch.records.count
-                self.written += batch.records.count
-            else:
-                self.has_unacknowledged |= batch.may_be_stored
         if rewind is not None:
             raise rewind
         for batch, _ in turn:

@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Mapping, Sequence
-from typing import Protocol
+from typing import TYPE_CHECKING, Protocol
 
 from ktui.adapters.changes.change import SubjectKind
 from ktui.adapters.changes.topic_spec import CreateTopic, DeleteTopic
@@ -18,6 +18,9 @@ from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.cluster.model import Mode
 from ktui.adapters.records.writing.new_records import NewRecord, ProduceResult
 from ktui.frozen import frozen
+
+if TYPE_CHECKING:
+    from ktui.adapters.records.writing.line_report import LineReport
 
 
 @frozen
@@ -58,14 +61,14 @@ class TopicWriter(Protocol):
     """The topic's `max.message.bytes`, or None if it is unknown."""
 
     @property
-    def first_unwritten(self) -> int | None: ...
+    def line_report(self) -> LineReport: ...
 
     @property
     def landed(self) -> Mapping[int, ProduceResult]: ...
 
     async def start(self) -> None: ...
 
-    async def put(self, record: NewRecord) -> None: ...
+    async def put(self, record: NewRecord, partition: int | None = None) -> None: ...
 
     async def flush(self) -> None: ...
 

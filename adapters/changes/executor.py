@@ -33,6 +33,7 @@ from ktui.adapters.changes.harms import (
     without_absent_harms,
 )
 from ktui.adapters.changes.kafka_admin import BrokerAdmin
+from ktui.adapters.changes.late_harms import LateHarms
 from ktui.adapters.changes.lock import WriteLock
 from ktui.adapters.changes.observer import OBSERVER
 from ktui.adapters.changes.operation import ApplyContext, PlanContext, ReportProgress
@@ -553,7 +554,10 @@ class ChangeExecutor:
         operation = OPERATIONS_BY_NAME[plan.operation]
         limit_s = self._target.timeout_s if self._target.is_timeout_typed else DEFAULT_LIMIT_S
         quota = QuotaWait(limit_s, partial(self._recheck_topic, plan), stages.hear)
-        context = ApplyContext(self.admin, self._wait_policy, self._target.timeout_s, stages.hear, quota)
+        late = LateHarms(self._audit, intent, partial(_required_confirmation, plan.change))
+        context = ApplyContext(
+            self.admin, self._wait_policy, self._target.timeout_s, stages.hear, quota, late
+        )
         result, detail = "unknown", "ktui exited before the outcome was known"
         audit_note: str | None = None
         try:
@@ -578,7 +582,7 @@ class ChangeExecutor:
             detail = operation.interruption_message(plan.change, stages.stage)
             raise
         finally:
-            audit_note = self._audit.write_result(intent, result, detail)
+            audit_note = self._audit.write_result(late.intent, result, detail)
         return outcome, audit_note
 
     def _unplanned_intent(self, change: Change) -> AuditIntent:

@@ -33,6 +33,8 @@ class HarmKind(StrEnum):
     LOCK_OUT_BROKERS = "lock-out-brokers"
     LOCK_OUT_YOURSELF = "lock-out-yourself"
     SET_UNKNOWN_CONFIG = "set-unknown-config"
+    MISPLACE_KEYS = "misplace-keys"
+    WRITE_MALFORMED_RECORDS = "write-malformed-records"
     SPLIT_KEYS = "split-keys"
     SKIP_RECORDS = "skip-records"
     CONFLICT_WITH_CONSUMER = "conflict-with-consumer"
@@ -89,6 +91,10 @@ class HarmCheck:
             return found
 
         return HarmCheck(found, measure)
+
+
+AskAboutHarms = Callable[[Sequence[Harm], Confirmation], Awaitable[str | None]]
+"""Shows harms that were found in a change's input, and returns the user's confirmation, if there is one."""
 
 
 def found_harms(checks: Iterable[HarmCheck]) -> tuple[Harm, ...]:

@@ -1,30 +1,37 @@
-"""Compares the partitions that `produce` chooses for keys with those in which a topic already has them.
+"""Detects the partitioner with which `produce` puts a key where the topic already has it.
 
 Compaction works within a partition, so a record in another partition neither replaces nor deletes its key.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections import defaultdict
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from dataclasses import field
 from typing import TYPE_CHECKING, Final
 
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.concurrent_reads import best_effort_each
-from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort
-from ktui.adapters.client.types import TopicDescription
-from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.changes.harms import Harm, HarmKind
+from ktui.adapters.changes.optional_reads import UNKNOWN
+from ktui.adapters.client.leaders import LeaderMap
+from ktui.adapters.client.types import OffsetRange, TopicDescription
+from ktui.adapters.common.errors import AuthorizationError, ConfigError
 from ktui.adapters.common.formats import counted
 from ktui.adapters.records.partitioning.partitioners import DEFAULT_PARTITIONER, partition_for_key
-from ktui.adapters.records.writing.new_records import NewRecord
+from ktui.adapters.records.writing.new_records import NewRecord, line_prefix
 from ktui.frozen import frozen
 
 if TYPE_CHECKING:
     from ktui.adapters.records.partitioning.learner import PartitionerFit
+    from ktui.adapters.records.record import Record
 
 AUTO: Final = "auto"
 _SAMPLED_PARTITIONS: Final = 8
 """The most partitions whose keys are sampled, so that the check stays cheap on a large topic."""
 _SAMPLED_OFFSETS: Final = 64
+_SAMPLED_BYTES: Final = 256 << 10
+_CONSEQUENCE: Final = "A record or tombstone in the wrong partition leaves the old value in place."
 _NAME_A_PARTITIONER: Final = "Set --partitioner to murmur2 (Java), crc32 (librdkafka) or fnv1a (Sarama)"
 
 
@@ -38,58 +45,72 @@ class KeyPlacement:
     samples: Mapping[bytes, int] | None = None
     """The partition of each sampled key, or None if the topic could not be read."""
     fit: PartitionerFit | None = None
+    is_denied: bool = False
+    """Whether the principal lacks Read, which is usual for a producer."""
+    moved: Mapping[bytes, int] = field(default_factory=dict)
+    """The samples that `fit` puts elsewhere today, because partitions were added."""
 
-    def resolve(self, requested: str | None) -> str:
-        """Return the partitioner for a value of --partitioner. Raises ConfigError if `auto` finds none."""
-        if requested != AUTO:
-            return requested or DEFAULT_PARTITIONER
+    @property
+    def partitioner(self) -> str:
+        return DEFAULT_PARTITIONER if self.fit is None or self.is_unexplained else self.fit.partitioner
+
+    @property
+    def is_unexplained(self) -> bool:
+        """Return whether the keys contradict every known partitioner. Added partitions explain a few by chance."""
+        if self.fit is None:
+            return self.samples is not None
+        return bool(self.moved) and not self.fit.is_certain
+
+    def require_fit(self) -> None:
+        """Raise ConfigError if no partitioner was detected."""
         if self.fit is not None:
-            return self.fit.partitioner
+            return
         reason = (
             "its records could not be read. This requires Read on the topic, and responsive partition leaders"
             if self.samples is None
             else "no known partitioner matches all of its newest keys"
         )
         raise ConfigError(
-            f"Cannot infer the partitioner of {self.topic.name}: {reason}. {_NAME_A_PARTITIONER}, or use "
-            "--partition. Nothing was written."
+            f"Cannot infer the partitioner of {self.topic.name}: {reason}. {_NAME_A_PARTITIONER}, or use --partition."
         )
 
-    def warnings(self, requested: str | None) -> Iterator[str]:
-        """Yield a warning if the partitioner is a guess, or if it misses keys that compaction should replace."""
-        name, partitioner = self.topic.name, self.resolve(requested)
+    def warnings(self) -> Iterator[str]:
+        """Yield a warning if the partitioner is a guess that the topic gives reason to doubt."""
+        name = self.topic.name
         if self.samples is None:
-            if self.is_compacted and requested is None:
+            if self.is_compacted or not self.is_denied:
                 yield (
-                    f"{name} is compacted, but could not be read to check that its producers use {partitioner}. "
+                    f"{name} could not be read to check that its producers use {self.partitioner}. "
                     "If they do not, set --partitioner."
                 )
-            return
-        sampled = counted(len(self.samples), "sampled key")
-        if requested == AUTO and self.fit is not None and not self.fit.is_certain:
-            yield f"{name} has too few keys to identify its partitioner ({sampled}). Assuming {partitioner}."
-        missed = sum(self._partition(partitioner, key) != found for key, found in self.samples.items())
-        if missed and self.is_compacted is not False:
-            yield (
-                f"The {partitioner} partitioner chooses a different partition for {missed} of {sampled} in "
-                f"{name}. {self._consequence()} {self._advice(partitioner)}"
-            )
+        elif self.fit is None or self.is_unexplained:
+            if not self.is_compacted:
+                yield f"No known partitioner matches the keys of {name}. Assuming {self.partitioner}."
+        elif self.moved:
+            if self.is_compacted:
+                yield f"Partitions may have been added to {name}, so older keys can be elsewhere. {_CONSEQUENCE}"
+        elif not self.fit.is_certain and self.partitioner != DEFAULT_PARTITIONER:
+            sampled = counted(len(self.samples), "sampled key")
+            yield f"{name} has too few keys to be sure of its partitioner ({sampled}). Assuming {self.partitioner}."
 
-    def conflict(self, record: NewRecord) -> str | None:
-        """Explain why the default partitioner may miss the key that this record replaces, or return None."""
-        if not self.samples or not record.key or not (self.is_compacted or record.value is None):
+    def harm(self, record: NewRecord) -> Harm | None:
+        """Return the harm if the record should replace or delete its key, but may miss the key's partition."""
+        if record.key is None or not (self.is_compacted or record.value is None):
             return None
-        chosen, expected = self._partition(DEFAULT_PARTITIONER, record.key), self.samples.get(record.key)
-        if expected is not None:
-            evidence = f"This key is in partition {expected}"
-        elif self.fit is not None:
-            expected = self._partition(self.fit.partitioner, record.key)
-            evidence = f"Other keys match {self.fit.partitioner}, which puts this key in partition {expected}"
-        else:
-            evidence = "The topic's keys match no known partitioner"
-        if expected == chosen:
+        if not self.is_unexplained and record.key not in self.moved:
             return None
-        return f"{evidence}, but the default ({DEFAULT_PARTITIONER}) is partition {chosen}. {self._consequence()}"
+        found = (self.samples or {}).get(record.key)
+        evidence = "" if found is None else f"This key is in partition {found}. "
+        return self.misplacement(f"{line_prefix(record.number)}{evidence}")
+
+    def misplacement(self, prefix: str = "") -> Harm:
+        """Return the harm of writing a key that `partitioner` may not put where the topic has it."""
+        cause = (
+            f"No known partitioner matches the keys of {self.topic.name}."
+            if self.is_unexplained
+            else f"Partitions may have been added to {self.topic.name}, and {self.partitioner} now chooses another."
+        )
+        return Harm(HarmKind.MISPLACE_KEYS, f"{prefix}{cause} {_CONSEQUENCE}", self.topic.name)
 
     def text_key_warning(self) -> str:
         """Return a warning against writing a text key if most sampled keys are binary, or else an empty string."""
@@ -103,22 +124,6 @@ class KeyPlacement:
             "it. To write a binary key, resend a record or use `ktui produce --json`."
         )
 
-    def _partition(self, partitioner: str, key: bytes) -> int:
-        return partition_for_key(partitioner, key, len(self.topic.partitions))
-
-    def _consequence(self) -> str:
-        premise = "The topic is compacted, so" if self.is_compacted else "If the topic is compacted,"
-        return f"{premise} a record or tombstone in the wrong partition leaves the old value in place."
-
-    def _advice(self, partitioner: str) -> str:
-        if self.fit is not None and self.fit.partitioner != partitioner:
-            verb = "match" if self.fit.is_certain else "are few, but suggest"
-            return f"The keys {verb} --partitioner {self.fit.partitioner}."
-        cause = (
-            "No known partitioner matches all keys" if self.fit is None else "Partitions may have been added"
-        )
-        return f"{cause}, so find each key with `ktui tail --key`, and use --partition."
-
 
 async def sample_key_placement(
     admin: AdminClient, topic: TopicDescription, *, is_compacted: bool | None, within_s: float
@@ -128,20 +133,58 @@ async def sample_key_placement(
     from ktui.adapters.changes.dlq.targets import best_fit, sampled_keys
     from ktui.adapters.dlq.topic_log import TopicLog
 
-    log, unread = TopicLog(admin, topic), KeyPlacement(topic, is_compacted)
-    spans = await best_effort(log.spans(), within_s=within_s)
-    if spans is UNKNOWN:
-        return unread
-    longest = sorted(spans, key=lambda partition: -len(spans[partition]))[:_SAMPLED_PARTITIONS]
-    blocks = await best_effort_each(
-        lambda partition: log.read_block(partition, spans[partition][-_SAMPLED_OFFSETS:]),
-        (partition for partition in longest if spans[partition]),
+    log, denials = TopicLog(admin, topic), list[AuthorizationError]()
+
+    async def read(partitions: Sequence[int]) -> Sequence[Record]:
+        try:
+            return await log.sample(
+                {one: spans[one][-_SAMPLED_OFFSETS:] for one in partitions}, _SAMPLED_BYTES
+            )
+        except AuthorizationError as error:
+            denials.append(error)
+            raise
+
+    leaders = log.reader.leaders
+    spans = await _read_spans(admin, topic, leaders, within_s)
+    longest = sorted(filter(spans.get, spans), key=lambda one: -len(spans[one]))[:_SAMPLED_PARTITIONS]
+    blocks = await best_effort_each(read, _by_leader(topic.name, longest, leaders), within_s=within_s)
+    records = [record for block in blocks if block is not UNKNOWN for record in block]
+    if not records and (UNKNOWN in blocks or len(spans) < len(topic.partitions)):
+        return KeyPlacement(topic, is_compacted, is_denied=bool(denials))
+    records.sort(key=lambda record: record.timestamp, reverse=True)
+    # Tombstones may come from an earlier attempt with the wrong partitioner, so they are the last resort.
+    samples = sampled_keys(record for record in records if record.value is not None) or sampled_keys(records)
+    count = len(topic.partitions)
+    if (fit := best_fit(samples, count)) is None:
+        return KeyPlacement(topic, is_compacted, samples)
+    moved = {key: at for key, at in samples.items() if partition_for_key(fit.partitioner, key, count) != at}
+    return KeyPlacement(topic, is_compacted, samples, fit, moved=moved)
+
+
+def _by_leader(topic: str, partitions: Iterable[int], leaders: LeaderMap) -> Iterable[list[int]]:
+    """Group partitions into one request for each leader, so that a hung leader hides only its own."""
+    groups: defaultdict[int | None, list[int]] = defaultdict(list)
+    for partition in partitions:
+        groups[leaders.leader((topic, partition))].append(partition)
+    return groups.values()
+
+
+async def _read_spans(
+    admin: AdminClient, topic: TopicDescription, leaders: LeaderMap, within_s: float
+) -> dict[int, range]:
+    """Return the committed offsets of the partitions whose leaders respond."""
+    online = sorted({*range(len(topic.partitions))} - {*topic.leaderless})
+    responses = await best_effort_each(
+        lambda led: admin.client.offset_ranges(
+            [(topic.name, one) for one in led], leaders, read_committed=True
+        ),
+        _by_leader(topic.name, online, leaders),
         within_s=within_s,
     )
-    records = [record for block in blocks if block is not UNKNOWN for record in block.records]
-    if not records and (UNKNOWN in blocks or log.error_messages()):
-        return unread
-    records.sort(key=lambda record: record.timestamp, reverse=True)
-    # Tombstones may come from an earlier attempt with the wrong partitioner, so they are no evidence.
-    samples = sampled_keys(record for record in records if record.value is not None)
-    return KeyPlacement(topic, is_compacted, samples, best_fit(samples, len(topic.partitions)))
+    return {
+        index: range(offsets.first, offsets.end)
+        for response in responses
+        if response is not UNKNOWN
+        for (_, index), offsets in response.items()
+        if isinstance(offsets, OffsetRange)
+    }

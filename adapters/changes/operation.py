@@ -20,6 +20,7 @@ from ktui.adapters.changes.change import (
     SubjectKind,
 )
 from ktui.adapters.changes.evidence import ChangeEvidence, Proof
+from ktui.adapters.changes.late_harms import LateHarms
 from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort
 from ktui.adapters.changes.plan import ChangePlan, ChangeProgress, ChangeStage, PlanDraft
 from ktui.adapters.changes.preconditions import Preconditions, verify_all
@@ -77,6 +78,7 @@ class ApplyContext:
     """The timeout for the change request itself."""
     report: ReportProgress
     quota: QuotaWait = field(default_factory=QuotaWait)
+    late_harms: LateHarms | None = None
 
     def report_sent(self, plan: ChangePlan) -> None:
         """Report that the request is being sent to the plan's receiver."""

@@ -85,6 +85,13 @@ class ProducerBatch:
     """Whether any attempt may have been applied. If so, `error` does not prove that the records are absent."""
     invalid_records: tuple[int, ...] = ()
     """The indexes of the records that caused `error`, if the broker named them."""
+    is_in_flight: bool = False
+    """Whether a request awaits its response. It stays true if `Producer.send` is cancelled meanwhile."""
+
+    @property
+    def is_unknown(self) -> bool:
+        """Return whether the records may be stored without an acknowledgement."""
+        return not self.is_acknowledged and (self.may_be_stored or self.is_in_flight)
 
     @property
     def topic_partition(self) -> TopicPartition:
@@ -227,6 +234,7 @@ class Producer:
                     results |= await self._send_produce_request(link, group)
                 except AdapterError as error:
                     for batch in group:
+                        batch.is_in_flight = False
                         batch.may_be_stored |= isinstance(error, ConnectionLostError | ProtocolError)
                     return {batch.topic_partition: error for batch in share} | results
             return results
@@ -241,6 +249,8 @@ class Producer:
         await self._wait_for_quota()
         data = {batch.topic_partition: self._encode_batch(batch) for batch in batches}
         acks_timeout = timedelta(milliseconds=round(1000 * _ACKS_SHARE * self._timeout_s))
+        for batch in batches:
+            batch.is_in_flight = True
         response = await requests.produce(link, self.transactional_id, data, acks_timeout)
         if response.throttle_s > 0:
             until = asyncio.get_running_loop().time() + response.throttle_s
@@ -264,6 +274,7 @@ class Producer:
         self, batch: ProducerBatch, response: requests.PartitionResponse | None
     ) -> AdapterError | None:
         """Store a leader's response in the batch, and return its error, or None on success."""
+        batch.is_in_flight = False
         if response is None:
             batch.may_be_stored = True
             return ProtocolError("the Produce response omits partition {}-{}".format(*batch.topic_partition))

@@ -113,6 +113,30 @@ class TopicLog:
             return RecordBlock((), offsets.start, _STILL_OPEN)
         return RecordBlock(records, stream.position, next(iter(stream.damage.values()), None))
 
+    async def sample(self, spans: Mapping[int, range], size: int) -> list[Record]:
+        """Return the first records of these ranges, with one fetch per leader and `size` bytes per partition.
+
+        A leader omits a larger batch unless it comes first. Raises AdapterError if every partition fails.
+        """
+        starts = {partition: span.start for partition, span in spans.items()}
+        results = await self.reader.fetch_many(starts, size, size * len(spans))
+        errors = [result for result in results.values() if isinstance(result, AdapterError)]
+        if errors and len(errors) == len(results):
+            raise errors[0]
+        records: list[Record] = []
+        for partition, result in results.items():
+            if not isinstance(result, AdapterError) and result.visible:
+                stream = RecordStream(
+                    self.reader,
+                    partition,
+                    spans[partition],
+                    fetch_bytes=size,
+                    decoded_bytes=_BLOCK_DECODED_BYTES,
+                )
+                stream.load(result)
+                records += await stream.read()
+        return records
+
     async def newest(self, each: int) -> list[Record]:
         """Return the records in the last `each` offsets of a sample of partitions, newest first."""
         spans = [(partition, span[-each:]) for partition, span in (await self.spans()).items() if span]

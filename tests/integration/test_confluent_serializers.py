@@ -77,5 +77,6 @@ def test_produce_stops_at_a_schema_mismatch_and_reports_the_records_written(
     done = OwnTopic(cluster, topic, tmp_path).produce(data, "--schema-registry", registry.url)
     assert (done.returncode, done.stderr) == (
         2,
-        "ktui: line 2: items[1].sku: expected string, got 5. Wrote 1 record before the error.\n",
+        "ktui: line 2: items[1].sku: expected string, got 5. Wrote 1 record before the error. Line 1 is stored. "
+        "No later line is stored. To continue, filter the same input with `tail -n +2`.\n",
     )

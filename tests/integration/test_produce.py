@@ -84,7 +84,7 @@ def test_producing_from_json_preserves_keys_and_values_that_are_null_or_empty_or
     done = own_topic.produce(data, "--json", "--keep-partition", "--keep-timestamp")
     assert done.returncode == 0, done.stderr
     assert json.loads(done.stdout) == {
-        "topic": own_topic.topic, "records": 3,
+        "topic": own_topic.topic, "records": 3, "harms": [], "stopped": None,
         "partitions": [
             {"partition": 0, "records": 1, "first": 0, "last": 0},
             {"partition": 3, "records": 2, "first": 0, "last": 1},
@@ -204,7 +204,7 @@ def test_produce_neither_loses_nor_duplicates_records_when_a_broker_dies(
     assert numbers == list(range(total))
 
 
-def test_auto_partitioner_sends_tombstones_to_the_partitions_where_librdkafka_wrote_the_keys(
+def test_produce_sends_tombstones_to_the_partitions_where_librdkafka_wrote_the_keys(
     cluster: Sandbox, tmp_path: Path
 ) -> None:
     topic = compacted_by_librdkafka(cluster, tmp_path)
@@ -215,20 +215,22 @@ def test_auto_partitioner_sends_tombstones_to_the_partitions_where_librdkafka_wr
         latest = {(record.partition, record.key): record.value for record in topic.read()}
         return sum(value is not None for value in latest.values())
 
-    default = topic.produce(lines, *options)
-    assert (default.returncode, "--partitioner crc32" in default.stderr) == (0, True), default.stderr
-    assert f"{live_keys()} of 40" in default.stderr
-    inferred = topic.produce(lines, *options, "--partitioner", "AUTO")
+    assert topic.produce(lines, *options, "--partitioner", "murmur2").returncode == 0
+    assert live_keys() > 0
+    inferred = topic.produce(lines, *options)
     assert (inferred.returncode, inferred.stderr, live_keys()) == (0, "", 0)
 
 
-def test_producing_from_json_warns_if_records_would_expire_or_land_in_a_different_partition(
+def test_producing_from_json_stops_if_records_would_expire_and_warns_if_they_land_in_a_different_partition(
     cluster: Sandbox, tmp_path: Path
 ) -> None:
     topic = OwnTopic(cluster, f"restored-{random.randrange(10**9)}", tmp_path)
     make_topic(cluster, topic.topic, **{"retention.ms": "86400000"})
     record = {"key": "k", "value": "v", "timestamp": round(time.time() - 2 * 86_400) * 1000}
     lines = "\n".join(json.dumps({**record, "partition": index}) for index in range(PARTITIONS))
-    done = topic.produce(lines.encode(), "--json", "--keep-timestamp")
+    refused = topic.produce(lines.encode(), "--json", "--keep-timestamp")
+    (harm,) = json.loads(refused.stdout)["harms"]
+    assert (refused.returncode, harm["kind"], topic.read()) == (3, "lose-records", [])
+    done = topic.produce(lines.encode(), "--json", "--keep-timestamp", "--confirm", topic.topic)
     assert (done.returncode, json.loads(done.stdout)["records"]) == (0, PARTITIONS)
     assert (done.stderr.count("retention.ms=86400000"), done.stderr.count("--keep-partition")) == (1, 1)

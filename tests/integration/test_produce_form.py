@@ -60,7 +60,7 @@ def assert_written(own_topic: OwnTopic) -> None:
     assert [line["outcome"] for line in lines if line.get("outcome")] == ["done", "done"]
 
 
-def test_produce_form_warns_if_a_tombstone_would_miss_the_partition_that_holds_its_key(
+def test_produce_form_sends_a_tombstone_to_the_partition_that_holds_its_key(
     cluster: Sandbox, tmp_path: Path
 ) -> None:
     topic = compacted_by_librdkafka(cluster, tmp_path)
@@ -74,8 +74,6 @@ def test_produce_form_warns_if_a_tombstone_would_miss_the_partition_that_holds_i
         terminal.type(f":produce {topic.topic}")
         terminal.press("enter")
         fill(terminal, live.key.decode(), NEXT_CHOICE, "", "", "")
-        terminal.wait_for(f"This key is in partition {live.partition}", WITHIN_S)
-        terminal.press(str(live.partition), "ctrl+s")
         terminal.wait_for(f"Written to {topic.topic}", WITHIN_S)
     assert [(one.key, one.partition) for one in topic.read() if one.value is None] == [
         (live.key, live.partition)

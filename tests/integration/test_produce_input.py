@@ -124,28 +124,29 @@ def test_line_that_the_terminal_cut_before_produce_started_is_refused(topic: Own
 
 
 @pytest.mark.parametrize(
-    ("keys", "code", "count"), [("\r", 2, 0), pytest.param("y\r", 0, 4, marks=pytest.mark.thorough)]
+    ("keys", "code", "count"), [("y\r", 3, 0), pytest.param("{}\r", 0, 4, marks=pytest.mark.thorough)]
 )
 def test_indented_json_gets_a_question_that_the_paste_cannot_answer(
     topic: OwnTopic, keys: str, code: int, count: int
 ) -> None:
     with start(topic, "produce", topic.topic) as terminal:
-        paste(terminal, f"{DOCUMENT}\ny\n")
+        paste(terminal, f"{DOCUMENT}\n{topic.topic}\n")
         terminal.type("\x04")
-        terminal.wait_for("[y/N]", WITHIN_S)
-        terminal.type(keys)
+        terminal.wait_for("to continue:", WITHIN_S)
+        terminal.type(keys.format(topic.topic))
         assert (terminal.wait_exit(WITHIN_S), is_canonical(terminal)) == (code, True)
     assert len(topic.read()) == count
 
 
-def test_single_record_keeps_the_whole_input_and_a_schema_gets_a_warning(
+def test_single_record_keeps_the_whole_input_and_a_schema_needs_confirmation(
     topic: OwnTopic, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     data = b"\xef\xbb\xbf" + Random(0).randbytes(300_000) + b"\r\n\r"
     with StubRegistry() as registry:
         registry.add_subject(f"{topic.topic}-value", '"string"')
         monkeypatch.setenv("KTUI_SCHEMA_REGISTRY", registry.url)
-        done = topic.produce(data, "--single-record")
+        assert topic.produce(data, "--single-record").returncode == 3
+        done = topic.produce(data, "--single-record", "--confirm", topic.topic)
     assert (done.returncode, done.stderr.count("--schema-registry")) == (0, 1)
     assert [stored.value for stored in topic.read()] == [data]
 

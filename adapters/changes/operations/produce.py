@@ -3,21 +3,24 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import AsyncIterable, Awaitable, Callable, Iterator, Mapping
+from collections.abc import AsyncIterable, Awaitable, Callable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass, field, replace
 from functools import partial
+from pathlib import Path
 from typing import Final
 
 from ktui.adapters.changes.admin import AdminClient, TopicWriter
 from ktui.adapters.changes.change import (
     Change,
     ChangeSubject,
+    Confirmation,
     DocumentedChange,
     PermissionTemplate,
     SubjectKind,
 )
 from ktui.adapters.changes.evidence import ChangeEvidence, acknowledged_evidence
+from ktui.adapters.changes.harms import AskAboutHarms, Harm, HarmCheck, HarmKind
 from ktui.adapters.changes.key_placement import AUTO, KeyPlacement, sample_key_placement
 from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
 from ktui.adapters.changes.optional_reads import (
@@ -42,6 +45,7 @@ from ktui.adapters.common.errors import (
     AdapterError,
     AuthorizationError,
     ConfigError,
+    GuardError,
     RequestError,
     UnknownOutcomeError,
 )
@@ -57,6 +61,7 @@ from ktui.adapters.parsing.fields import (
 )
 from ktui.adapters.parsing.sizes import parse_size_bytes
 from ktui.adapters.records.partitioning.partitioners import DEFAULT_PARTITIONER, PARTITIONERS
+from ktui.adapters.records.writing.line_report import LineReport
 from ktui.adapters.records.writing.new_records import NewRecord, ProduceResult, line_prefix
 from ktui.adapters.records.writing.preparation import RecordPreparer
 from ktui.adapters.records.writing.record_sizes import (
@@ -67,11 +72,11 @@ from ktui.adapters.records.writing.record_sizes import (
 )
 from ktui.frozen import frozen
 
-Records = AsyncIterable[NewRecord | None]
+Records = AsyncIterable[NewRecord | tuple[Harm, ...] | None]
 """A stream of records to produce.
 
 A None item means that no record is ready, so the buffered records are sent and their acknowledgement is
-awaited.
+awaited. Harms must be confirmed before the record that follows them is written.
 """
 
 
@@ -100,7 +105,8 @@ PARTITION: Final = Field("partition", "Partition",
 _INPUT_FIELDS: Final = (
     Field("partitioner", "Partitioner",
           "Map keys to partitions with this partitioner, such as murmur2 (Java), crc32 (librdkafka) or fnv1a "
-          f"(Sarama). Use {AUTO} to infer it from the topic's newest records.  [default: {DEFAULT_PARTITIONER}]",
+          f"(Sarama). {AUTO} fails if it cannot detect one.  [default: detected from the topic's newest keys, or "
+          f"else {DEFAULT_PARTITIONER}]",
           option="--partitioner", metavar="NAME", read=_parse_partitioner),
     Field("key_separator", "Separator",
           "Split each line into key and value at the first SEP (\\t for a tab). Blank lines are skipped.",
@@ -144,20 +150,21 @@ class ProduceProgress:
     landed: dict[int, ProduceResult] = field(default_factory=dict)
     stopped_by: AdapterError | None = None
     """The error that ended the operation early, after some records were already stored."""
-    first_unwritten: int | None = None
-    """The number of the first accepted record that is not known to be stored, or None if all are stored."""
+    lines: LineReport | None = None
+    """The state of the input's lines, if the operation ended early."""
+    harms: list[Harm] = field(default_factory=list)
+    """The harms that were found in the input, whether or not they were confirmed."""
     limit: SizeLimit | None = None
     """The record size limit. Set before the first record is read from the input."""
-
-    def update_from(self, writer: TopicWriter) -> None:
-        """Copy the writer's current progress."""
-        self.landed.update(writer.landed)
-        self.first_unwritten = writer.first_unwritten
 
     @property
     def records(self) -> int:
         """Return the total number of acknowledged records."""
         return sum(landed.records for landed in self.landed.values())
+
+
+async def _confirm_nothing(harms: Sequence[Harm], confirmation: Confirmation) -> None:
+    del harms, confirmation
 
 
 @frozen
@@ -174,9 +181,9 @@ class Produce(Change):
     largest_record: int | None = None
     """The value of --max-record-size, used if the topic's own limit cannot be read. None in the console."""
     partitioner: str | None = None
-    """The value of --partitioner. Planning resolves `auto`."""
-    partitions_by_key: bool = True
-    """False if no record is partitioned by its key, so that the topic's keys need not be sampled."""
+    """The value of --partitioner. Without a name, the partitioner is detected."""
+    has_keys: bool = False
+    """Whether records are known to be partitioned by key. Otherwise detection waits for the first such record."""
     warn: Callable[[int, str], None] = field(compare=False, default=lambda number, warning: None)
     """Receives a line number and a warning, before that record is written."""
     configs: Mapping[str, str] = field(compare=False, default_factory=dict)
@@ -191,6 +198,17 @@ class Produce(Change):
     """The key of every record, if the user typed it and no schema encodes it."""
     key_warning: str = field(compare=False, default="", kw_only=True)
     """Set by planning if `typed_key` does not have the format of the topic's keys."""
+    ask: AskAboutHarms = field(compare=False, default=_confirm_nothing, kw_only=True)
+    note: Callable[[str], None] = field(compare=False, default=lambda warning: None, kw_only=True)
+    """Receives the warnings about a partitioner that is detected after planning."""
+    state_directory: Path = field(compare=False, default=Path(), kw_only=True)
+    """Set by planning. It receives the list of unwritten lines after a failure."""
+
+    @property
+    def detects_partitioner(self) -> bool:
+        """Return whether the planned change needs a sample of the topic's keys to place a key."""
+        assert self.seen is not None
+        return self.partitioner in (None, AUTO) and len(self.seen.partitions) > 1
 
 
 class ProduceOperation(Operation[Produce]):
@@ -230,11 +248,12 @@ class ProduceOperation(Operation[Produce]):
         topic, configs = await asyncio.gather(
             _require_topic(context.admin, change), _read_configs(context.admin, change.topic)
         )
-        placement = await _sample_keys(context, change, topic, configs)
-        partitioner = change.partitioner
-        if partitioner == AUTO:
-            partitioner = None if placement is None else placement.resolve(AUTO)
-        key_warnings = () if placement is None else tuple(placement.warnings(change.partitioner))
+        change = replace(change, seen=topic, configs=configs, state_directory=context.state_folder)
+        placement = None
+        if change.has_keys and change.detects_partitioner:
+            placement = await _detect_partitioner(context.admin, change, context.target.timeout_s)
+        partitioner = change.partitioner if placement is None else placement.partitioner
+        key_warnings = () if placement is None else tuple(placement.warnings())
         if key_warning := await _check_key_format(context, change, topic, placement):
             change, key_warnings = replace(change, key_warning=key_warning), (key_warning, *key_warnings)
         leaderless = len(topic.leaderless)
@@ -243,11 +262,11 @@ class ProduceOperation(Operation[Produce]):
             "offline (no leader)."
         )
         return PlanDraft(
-            replace(change, seen=topic, configs=configs, placement=placement, partitioner=partitioner),
+            replace(change, placement=placement),
             request=f"Produce to {topic.name}, acknowledged by all in-sync replicas",
             undo="not possible. Produced records cannot be withdrawn.",
             receiver="the partition leaders",
-            facts=() if partitioner is None else (f"partitioner   {partitioner}",),
+            facts=() if partitioner in (None, AUTO) else (f"partitioner   {partitioner}",),
             warnings=(
                 *remote_metadata_warnings(topic.name),
                 *([warning] if leaderless else []),
@@ -255,6 +274,7 @@ class ProduceOperation(Operation[Produce]):
             ),
             impact=TopicImpact(len(topic.partitions), None, topic_id=topic.id, is_internal=topic.is_internal),
             refusals=remote_metadata_refusals(topic.name, is_overridden=change.ignores_tiered_storage),
+            harm_checks=_previewed_harms(placement) if context.target.is_dry_run else (),
         )
 
     def parameters(self, plan: ChangePlan, change: Produce) -> Mapping[str, object]:
@@ -272,30 +292,32 @@ class ProduceOperation(Operation[Produce]):
         """Return a message that says how many records were written before the interruption."""
         if stage is ChangeStage.CHECKING:
             return super().interruption_message(change, stage)
-        first = change.tally.first_unwritten
-        unknown = "" if not first else f"; {_first_unacknowledged_text(first)}"
-        return f"Interrupted. {_written_count_text(change.tally)} to {change.topic}{unknown}."
+        written = f"Interrupted. {_written_count_text(change.tally)} to {change.topic}."
+        return " ".join((written, *_line_sentences(change.tally)))
 
     async def apply(self, context: ApplyContext, plan: ChangePlan, change: Produce) -> ChangeEvidence:
         writer = await (change.writer or _create_writer(context.admin, change))
         try:
-            await writer.start()
-            context.report_sent(plan)
-            limit = record_size_limit(change.topic, writer.largest_batch, change.largest_record)
-            change.tally.limit = limit
-            await _write_records(change, writer, limit)
-        except AdapterError as error:
-            change.tally.update_from(writer)
-            return _handle_write_error(change, error)
-        except asyncio.CancelledError:
-            # Like Kafka's own producer, still write the records that were already accepted.
-            await best_effort(writer.flush())
-            raise
-        finally:
             try:
-                await writer.close()
-            finally:  # The task may be cancelled here too.
-                change.tally.update_from(writer)
+                await writer.start()
+                context.report_sent(plan)
+                limit = record_size_limit(change.topic, writer.largest_batch, change.largest_record)
+                change.tally.limit = limit
+                await _write_records(context, change, writer, limit)
+            except asyncio.CancelledError:
+                # Like Kafka's own producer, still write the records that were already accepted.
+                await best_effort(writer.flush())
+                raise
+            finally:
+                try:
+                    await writer.close()
+                finally:  # The task may be cancelled here too.
+                    change.tally.landed.update(writer.landed)
+        except (AdapterError, asyncio.CancelledError) as error:
+            change.tally.lines = writer.line_report.saved(change.state_directory)
+            if isinstance(error, asyncio.CancelledError):
+                raise
+            return _handle_write_error(change, error)
         return acknowledged_evidence(f"{_written_count_text(change.tally)} to {change.topic}.")
 
 
@@ -333,15 +355,26 @@ async def _read_configs(admin: AdminClient, topic: str) -> dict[str, str]:
     return {} if configs is UNKNOWN else {name: config.value or "" for name, config in configs.items()}
 
 
-async def _sample_keys(
-    context: PlanContext, change: Produce, topic: TopicDescription, configs: Mapping[str, str]
-) -> KeyPlacement | None:
-    """Sample the topic's keys if the partitioner must be inferred, or if the topic may be compacted."""
-    is_compacted, is_auto = topic_settings(configs).is_compacted, change.partitioner == AUTO
-    if not change.partitions_by_key or len(topic.partitions) == 1 or (is_compacted is False and not is_auto):
-        return None
-    within_s = context.target.timeout_s if is_auto else BEST_EFFORT_TIMEOUT_S
-    return await sample_key_placement(context.admin, topic, is_compacted=is_compacted, within_s=within_s)
+async def _detect_partitioner(admin: AdminClient, change: Produce, timeout_s: float) -> KeyPlacement:
+    """Sample the topic's keys. Raises ConfigError if `--partitioner auto` finds no partitioner."""
+    assert change.seen is not None
+    is_compacted = topic_settings(change.configs).is_compacted
+    placement = await sample_key_placement(admin, change.seen, is_compacted=is_compacted, within_s=timeout_s)
+    if change.partitioner == AUTO:
+        placement.require_fit()
+    return placement
+
+
+def _previewed_harms(placement: KeyPlacement | None) -> tuple[HarmCheck, ...]:
+    """Return the harm that any key would cause, for a dry run, which reads no input."""
+    if placement is None or not (placement.is_compacted and placement.is_unexplained):
+        return ()
+    harms = (placement.misplacement(),)
+
+    async def measure(_: AdminClient) -> tuple[Harm, ...]:
+        return harms
+
+    return (HarmCheck(harms, measure),)
 
 
 async def _check_key_format(
@@ -360,26 +393,83 @@ async def _check_key_format(
     return placement.text_key_warning()
 
 
-async def _write_records(change: Produce, writer: TopicWriter, limit: SizeLimit) -> None:
+class _RecordChecks:
+    """The checks between the input and the writer, which choose a key's partition and stop before a harm."""
+
+    def __init__(self, context: ApplyContext, change: Produce) -> None:
+        assert change.seen is not None
+        self._context = context
+        self._change = change
+        named = None if change.partitioner == AUTO else change.partitioner
+        self.preparer = RecordPreparer(change.seen, change.configs, named or DEFAULT_PARTITIONER, change.warn)
+        self._placement = change.placement
+        self.checks_keys = change.detects_partitioner
+        """False once no further key needs `check_key`."""
+
+    async def accept(self, *harms: Harm) -> None:
+        """Return if the user confirms the harms. Raises `GuardError` otherwise."""
+        assert self._context.late_harms is not None
+        self._change.tally.harms.extend(harms)
+        await self._context.late_harms.accept(harms, self._change.ask)
+
+    async def check_key(self, record: NewRecord) -> None:
+        """Detect the partitioner once, and have the user confirm a record that may miss its key."""
+        if self._placement is None:
+            self._placement = await _detect_partitioner(
+                self._context.admin, self._change, self._context.timeout_s
+            )
+            for warning in self._placement.warnings():
+                self._change.note(warning)
+        self.preparer.partitioner = self._placement.partitioner
+        self.checks_keys = self._placement.is_unexplained or bool(self._placement.moved)
+        if harm := self._placement.harm(record):
+            await self.accept(harm)
+            self.checks_keys = False
+
+
+def _expiry_harm(change: Produce, record: NewRecord) -> Harm:
+    return Harm(
+        HarmKind.LOSE_RECORDS,
+        f"{line_prefix(record.number)}The timestamp is older than the retention of {change.topic} "
+        f"(retention.ms={change.configs['retention.ms']}), so Kafka can delete the record at once. "
+        "Raise retention.ms, or omit --keep-timestamp.",
+        change.topic,
+    )
+
+
+async def _write_records(
+    context: ApplyContext, change: Produce, writer: TopicWriter, limit: SizeLimit
+) -> None:
     """Write all the records and flush the writer.
 
-    Raises ConfigError or RecordTooLargeError at the first invalid record, after writing the records before it.
+    Raises ConfigError, RecordTooLargeError or GuardError at the first record that is invalid or causes an
+    unconfirmed harm, after writing the records before it.
     """
     assert change.seen is not None
     count = len(change.seen.partitions)
-    preparer = RecordPreparer(
-        change.seen, change.configs, change.partitioner or DEFAULT_PARTITIONER, change.warn
-    )
+    checks = _RecordChecks(context, change)
+    preparer = checks.preparer
     try:
-        async for record in change.records:
-            if record is None:
+        async for item in change.records:
+            if item is None:
                 await writer.flush()
                 continue
-            _check_partition(change.topic, record, count)
-            if limit.needs_compression(record):
-                await asyncio.to_thread(limit.check, record)
-            await writer.put(preparer.prepare(record))
-    except (ConfigError, RecordTooLargeError):
+            if isinstance(item, tuple):
+                await checks.accept(*item)
+                continue
+            partition = item.partition
+            if partition is not None:
+                _check_partition(change.topic, item, count)
+            if limit.needs_compression(item):
+                await asyncio.to_thread(limit.check, item)
+            if item.timestamp_ms is not None and preparer.check_timestamp(item):
+                await checks.accept(_expiry_harm(change, item))
+            if partition is None and item.key is not None:
+                if checks.checks_keys:
+                    await checks.check_key(item)
+                partition = preparer.partition_for(item, item.key)
+            await writer.put(item, partition)
+    except (ConfigError, RecordTooLargeError, GuardError):
         await writer.flush()
         raise
     await writer.flush()
@@ -400,10 +490,10 @@ def _handle_write_error(change: Produce, error: AdapterError) -> ChangeEvidence:
     A rejection by the cluster is always raised, with the progress so far in its message. Other definite
     failures are raised only if no record was stored.
     """
-    tally, first = change.tally, change.tally.first_unwritten
-    progress = [f"{_written_count_text(tally)} before the error"] if tally.records else []
-    progress += [_first_unacknowledged_text(first)] if first is not None and first > 1 else []
-    text = f"{str(error).rstrip('.')}. {'; '.join(progress)}." if progress else str(error)
+    tally = change.tally
+    progress = [f"{_written_count_text(tally)} before the error."] if tally.records else []
+    progress += _line_sentences(tally)
+    text = " ".join((f"{str(error).rstrip('.')}.", *progress)) if progress else str(error)
     match error:
         case AuthorizationError():
             raise AuthorizationError(error.code, error.name, text) from None
@@ -412,13 +502,18 @@ def _handle_write_error(change: Produce, error: AdapterError) -> ChangeEvidence:
         case UnknownOutcomeError():
             return ChangeEvidence(text, False)
     if not tally.records:
-        raise error
+        raise (
+            GuardError(error.guard, f"{text} Nothing was written.")
+            if isinstance(error, GuardError)
+            else error
+        )
     tally.stopped_by = error
     return acknowledged_evidence(text, is_whole=False)
 
 
-def _first_unacknowledged_text(first: int) -> str:
-    return f"line {first} is the first unacknowledged record"
+def _line_sentences(tally: ProduceProgress) -> Iterator[str]:
+    if tally.lines is not None:
+        yield from tally.lines.sentences()
 
 
 def _written_count_text(tally: ProduceProgress) -> str:

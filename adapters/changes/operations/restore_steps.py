@@ -118,11 +118,14 @@ class RestoreRun:
                 producer, lambda done, _: context.report_waiting(f"Restored {done:,} of {total}.")
             )
             after = await self._verified_ranges(state.topic, upload)
+        except asyncio.CancelledError:
+            context.report_waiting(f"The restore stopped with {self._progress_text(upload)}.")
+            raise
         except AdapterError as error:
             is_changed = self._target.create is not None or upload.written > 0
-            if not is_changed and not upload.has_unacknowledged:
+            if not is_changed and not upload.unknown:
                 raise
-            text = f"The restore of {self._name} stopped with {upload.written:,} of {total} acknowledged: {error}"
+            text = f"The restore of {self._name} stopped with {self._progress_text(upload)}: {error}"
             advice = f"No group offsets were restored. {self._retry_advice(error)}"
             if not is_changed:
                 return ChangeEvidence(f"{text.rstrip('.')}.", False, unknown=advice)
@@ -138,6 +141,13 @@ class RestoreRun:
             is_whole=not failures and not group_failures,
             notes=(*failures, *group_failures, *notes, *self._late_warnings),
         )
+
+    def _progress_text(self, upload: Upload) -> str:
+        """Count the records that were acknowledged, those that may be stored, and those that are not."""
+        total = self._backup.record_count
+        unknown = f", {upload.unknown:,} more that may be stored," if upload.unknown else ""
+        unwritten = total - upload.written - upload.unknown
+        return f"{upload.written:,} of {counted(total, 'record')} acknowledged{unknown} and {unwritten:,} not stored"
 
     async def _verified_ranges(
         self, written_to: TopicDescription, upload: Upload

@@ -78,6 +78,11 @@ class RecordStream:
         fetched = self.fetched
         return self.is_done and self.position < self.stop and fetched is not None and fetched.is_held_back
 
+    def load(self, fetched: RecordSet) -> None:
+        """Take the batches of a fetch at the current position, which may have been shared with other partitions."""
+        self.fetched = fetched
+        self._pending = deque(fetched.visible)
+
     async def read(self, max_records: int = END_OF_LOG) -> list[Record]:
         """Return the next records, after at most one fetch. Raises AdapterError.
 
@@ -86,8 +91,8 @@ class RecordStream:
         if self.is_done:
             return []
         if self.fetched is None or not self._pending:
-            self.fetched = await self._fetch()
-            self._pending = deque(self.fetched.visible)
+            self.load(await self._fetch())
+        assert self.fetched is not None
         records: list[Record] = []
         budget = self._decoded_bytes
         # Stopping at half of the budget avoids splitting most batches, which would be decompressed twice.

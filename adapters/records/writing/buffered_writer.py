@@ -14,6 +14,7 @@ from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.common.concurrency import shielded
 from ktui.adapters.common.errors import AdapterError, UnknownOutcomeError
 from ktui.adapters.records.partitioning.partitioners import DEFAULT_PARTITIONER, partition_for_key
+from ktui.adapters.records.writing.line_report import LineReport
 from ktui.adapters.records.writing.new_records import EMPTY_PRODUCE_RESULT, NewRecord, ProduceResult
 from ktui.adapters.records.writing.record_sizes import JAVA_LIMIT
 
@@ -31,8 +32,8 @@ class _QueuedBatch(NamedTuple):
     """A batch that is waiting to be sent or acknowledged."""
 
     batch: ProducerBatch
-    first_number: int
-    """The `NewRecord.number` of its first record."""
+    numbers: list[int]
+    """The `NewRecord.number` of each record."""
     size: int
 
 
@@ -42,7 +43,7 @@ class BufferedWriter:
 
     Every method except `close` raises RequestError if the cluster rejected records, UnknownOutcomeError if records
     may or may not have been stored, and another AdapterError if they could not be sent. After an error nothing
-    more is sent, and `landed` and `first_unwritten` show how far the writer got.
+    more is sent, and `landed` and `line_report` show how far the writer got.
     """
 
     def __init__(
@@ -62,11 +63,12 @@ class BufferedWriter:
         self._keyless = sorted({*range(self._count)} - {*topic.leaderless}) or range(self._count)
         # Otherwise, a shell loop of short runs would fill only the first partition.
         self._turn = random.randrange(len(self._keyless) or 1)
-        self._filling: dict[int, tuple[BatchBuilder, int]] = {}
+        self._filling: dict[int, tuple[BatchBuilder, list[int]]] = {}
         self._queues: dict[int, deque[_QueuedBatch]] = {}
         self._buffered_bytes = 0
         self._sender: asyncio.Task[None] | None = None
         self._results: dict[int, ProduceResult] = {}
+        self._last_stored = 0
         self._error: AdapterError | None = None
 
     @property
@@ -75,25 +77,28 @@ class BufferedWriter:
         return dict(self._results)
 
     @property
-    def first_unwritten(self) -> int | None:
-        """Return the number of the first record that is not known to be stored, or None if all are stored."""
-        filling = (number for _, number in self._filling.values())
-        queued = (queue[0].first_number for queue in self._queues.values())
-        return min((*filling, *queued), default=None)
+    def line_report(self) -> LineReport:
+        """Return which records are stored, by their numbers. Call `close` first."""
+        unwritten = [number for _, numbers in self._filling.values() for number in numbers]
+        unknown: list[int] = []
+        for queue in self._queues.values():
+            for queued in queue:
+                (unknown if queued.batch.is_unknown else unwritten).extend(queued.numbers)
+        return LineReport.of(self._last_stored, unwritten, unknown)
 
     async def start(self) -> None:
         """Obtain a producer ID."""
         await self._producer.start()
 
-    async def put(self, record: NewRecord) -> None:
-        """Add a record to its partition's batch. Waits while too many batches are unacknowledged."""
+    async def put(self, record: NewRecord, partition: int | None = None) -> None:
+        """Add a record to the batch of `partition`, or of its own. Waits while too many batches are unacknowledged."""
         if self._error is not None:
             raise self._error
-        partition = self._choose_partition(record)
-        while not self._append(partition, record):
-            await self._wait_for_capacity(partition)
-            self._enqueue(partition)
-            partition = self._choose_partition(record)
+        chosen = self._choose_partition(record) if partition is None else partition
+        while not self._append(chosen, record):
+            await self._wait_for_capacity(chosen)
+            self._enqueue(chosen)
+            chosen = self._choose_partition(record) if partition is None else partition
         if self._buffered_bytes > _MAX_BUFFERED_BYTES:
             await self.flush()
 
@@ -114,6 +119,7 @@ class BufferedWriter:
         if sender is not None:
             sender.cancel()
             await asyncio.wait([sender])
+            self._collect_results()
 
     def _choose_partition(self, record: NewRecord) -> int:
         """Return the record's explicit partition, its key's murmur2 partition, or the current one for keyless
@@ -128,20 +134,22 @@ class BufferedWriter:
     def _append(self, partition: int, record: NewRecord) -> bool:
         """Add a record to the partition's open batch, and return whether it fit."""
         if partition in self._filling:
-            builder, _ = self._filling[partition]
+            builder, numbers = self._filling[partition]
             size_before = builder.size
         else:
             builder, size_before = BatchBuilder(self._batch_bytes), 0
-            self._filling[partition] = builder, record.number
+            self._filling[partition] = builder, (numbers := [])
         is_added = builder.append(record.key, record.value, record.headers, record.timestamp_ms)
+        if is_added:
+            numbers.append(record.number)
         self._buffered_bytes += builder.size - size_before
         return is_added
 
     def _enqueue(self, partition: int) -> None:
         """Queue the partition's open batch for sending, and start the sender if it is idle."""
-        builder, first_number = self._filling.pop(partition)
+        builder, numbers = self._filling.pop(partition)
         batch = ProducerBatch(self._topic, partition, builder, self.largest_batch)
-        self._queues.setdefault(partition, deque()).append(_QueuedBatch(batch, first_number, builder.size))
+        self._queues.setdefault(partition, deque()).append(_QueuedBatch(batch, numbers, builder.size))
         self._turn += 1
         if self._sender is None:
             self._send_next()
@@ -183,6 +191,7 @@ class BufferedWriter:
             if batch.is_acknowledged:
                 landed = self._results.get(partition, EMPTY_PRODUCE_RESULT)
                 self._results[partition] = landed.plus(batch.base_offset, batch.records.count)
+                self._last_stored = max(self._last_stored, queue[0].numbers[-1])
                 self._buffered_bytes -= queue.popleft().size
                 if not queue:
                     del self._queues[partition]
@@ -191,7 +200,7 @@ class BufferedWriter:
         if failed and self._error is None:
             # A rejection must not hide that other records may have been stored.
             self._error = _batch_error(
-                min(failed, key=lambda q: (not q.batch.may_be_stored, q.first_number)).batch
+                min(failed, key=lambda q: (not q.batch.may_be_stored, q.numbers[0])).batch
             )
 
 

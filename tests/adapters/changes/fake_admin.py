@@ -25,6 +25,7 @@ from ktui.adapters.cluster.model import Mode
 from ktui.adapters.cluster.partitions import Partition
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import AdapterError, ConnectError, ConnectStep, FailureKind, RequestError
+from ktui.adapters.records.writing.line_report import LineReport
 from ktui.adapters.records.writing.new_records import NewRecord, ProduceResult
 from tests.adapters.changes.responding_link import RespondingLink
 from tests.support.clusters.stubs import StubPool
@@ -45,7 +46,6 @@ class FakeWriter:
     error: AdapterError = field(default_factory=lambda: AdapterError("it failed"))
     flushes: int = 0
     is_closed: bool = False
-    first_unwritten: int | None = None
     largest_batch: int | None = None
     on_change: Callable[[], None] | None = None
 
@@ -54,17 +54,20 @@ class FakeWriter:
         count = len(self.stored)
         return {0: ProduceResult(count, 0, count - 1)} if count else {}
 
+    @property
+    def line_report(self) -> LineReport:
+        return LineReport(self.stored[-1].number + 1 if self.stored else 1)
+
     async def start(self) -> None:
         if self.fails_at == 0:
             raise self.error
         if self.on_change is not None:
             self.on_change()
 
-    async def put(self, record: NewRecord) -> None:
+    async def put(self, record: NewRecord, partition: int | None = None) -> None:
         if record.number == self.fails_at:
-            self.first_unwritten = record.number
             raise self.error
-        self.stored.append(record)
+        self.stored.append(replace(record, partition=partition))
 
     async def flush(self) -> None:
         self.flushes += 1

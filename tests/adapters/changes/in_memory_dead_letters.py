@@ -117,10 +117,15 @@ class InMemoryDeadLetters:
 
     def _fetch(self, request: Any) -> Mapping[str, Any]:
         (topic,) = request.topics
-        (requested,) = topic.partitions
         name = getattr(topic, "topic", None) or next(
             each.name for each in self.admin.topics.values() if each.id == topic.topic_id.bytes
         )
+        parts = [self._fetch_partition(name, requested) for requested in topic.partitions]
+        return {
+            "responses": [{"topic": name, "topic_id": getattr(topic, "topic_id", None), "partitions": parts}]
+        }
+
+    def _fetch_partition(self, name: str, requested: Any) -> Mapping[str, Any]:
         place = (name, requested.partition)
         stable = self._stable(place)
         found = [
@@ -129,7 +134,7 @@ class InMemoryDeadLetters:
             if requested.fetch_offset < one.offset + one.count <= stable
         ]
         found = [one for at, one in enumerate(found) if all(each.state != "aborted" for each in found[:at])]
-        part = {
+        return {
             "partition_index": requested.partition,
             "error_code": ErrorCode.OFFSET_OUT_OF_RANGE
             if requested.fetch_offset > self._end_of(place)
@@ -142,9 +147,6 @@ class InMemoryDeadLetters:
                 if one.state == "aborted"
             ],
             "records": b"".join(one.data for one in found),
-        }
-        return {
-            "responses": [{"topic": name, "topic_id": getattr(topic, "topic_id", None), "partitions": [part]}]
         }
 
     def list_offsets(self, request: Any) -> Mapping[str, Any]:

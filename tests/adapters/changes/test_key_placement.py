@@ -1,4 +1,4 @@
-"""How `produce` chooses a partitioner, and when it warns that keys will be missed."""
+"""How `produce` detects a partitioner, and when it stops because a key may be missed."""
 
 from __future__ import annotations
 
@@ -7,85 +7,148 @@ from zlib import crc32
 
 import pytest
 
+from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
+from ktui.adapters.changes.harms import HarmKind
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.operations.produce import Produce
-from ktui.adapters.client.connections.codec import ApiKey
-from ktui.adapters.client.protocol.error_codes import ErrorCode
-from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.errors import ConfigError, GuardError
 from ktui.adapters.records.writing.new_records import NewRecord
 from tests.adapters.changes.audit_lines import Make
 from tests.adapters.changes.examples import Given
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.in_memory_dead_letters import InMemoryDeadLetters
-from tests.adapters.changes.keyed_records import KEYS, fill, java
+from tests.adapters.changes.keyed_records import KEYS, java
+from tests.support.clusters.admin_cluster import AdminCluster
+
+Place = Callable[[bytes], int]
 
 
-def tombstones(partitioner: str | None = None) -> Produce:
-    return Produce("users", Given(*(NewRecord(None, key) for key in KEYS)), partitioner=partitioner)
+def custom(key: bytes) -> int:
+    return crc32(b"salt" + key) // 7
 
 
-@pytest.mark.parametrize(
-    ("place", "advice"),
-    [
-        (crc32, "--partitioner crc32"),
-        (lambda key: java(key) % 4, "have been added"),
-        (len, "No known partitioner"),
-    ],
-)
-async def test_produce_plan_warns_if_existing_keys_would_go_to_different_partitions(
-    admin: FakeAdmin, operator_of: Make, place: Callable[[bytes], int], advice: str
-) -> None:
-    fill(admin, place)
-    (warning,) = (await operator_of().plan(tombstones())).warnings
-    assert f"{sum(place(key) % 6 != java(key) % 6 for key in KEYS)} of 30" in warning
-    assert advice in warning
+def grown(key: bytes) -> int:
+    return java(key) % 4
 
 
-@pytest.mark.parametrize("partitioner", ["auto", "crc32"])
-async def test_produce_uses_the_crc32_partitioner_when_it_is_specified_or_auto_detected(
-    admin: FakeAdmin, operator_of: Make, partitioner: str
-) -> None:
-    fill(admin, crc32)
-    executor = operator_of()
-    plan = await executor.plan(tombstones(partitioner))
-    await executor.apply(plan)
-    assert plan.warnings == ()
-    assert [record.partition for record in admin.writer_made.stored] == [crc32(key) % 6 for key in KEYS]
+class Users:
+    """A topic with six partitions."""
+
+    def __init__(self, paths: ChangePaths) -> None:
+        self.cluster = AdminCluster()
+        self.logs = self.cluster.create("users", 6)
+        self.paths = paths
+        self.notes: list[str] = []
+
+    def fill(
+        self, place: Place, policy: str = "compact", keys: int = 30, value: bytes | None = b"old"
+    ) -> None:
+        self.cluster.configs["users"]["cleanup.policy"] = policy
+        for key in KEYS[:keys]:
+            self.logs[place(key) % 6].append([(key, value)])
+
+    def executor(self, *, is_dry_run: bool = False) -> ChangeExecutor:
+        return ChangeExecutor(
+            BrokerAdmin(self.cluster.pool), ConnectionConfig(is_dry_run=is_dry_run), paths=self.paths
+        )
+
+    async def write(self, *records: NewRecord, **options) -> Produce:
+        change, executor = (
+            Produce("users", Given(*records), note=self.notes.append, **options),
+            self.executor(),
+        )
+        plan = await executor.plan(change)
+        self.notes += plan.warnings
+        await executor.apply(plan)
+        return change
+
+    async def assert_placed(self, place: Place, **options) -> None:
+        """Write each key as its own value, and compare the partitions that have these values."""
+        await self.write(*(NewRecord(key, key) for key in KEYS), **options)
+        found = {
+            value: index for index, log in enumerate(self.logs) for value in log.values() if value in KEYS
+        }
+        assert found == {key: place(key) % 6 for key in KEYS}
 
 
-async def test_produce_plan_skips_the_partitioner_check_if_the_topic_is_not_compacted(
-    admin: FakeAdmin, operator_of: Make
-) -> None:
-    fill(admin, crc32, "delete")
-    assert (await operator_of().plan(tombstones())).warnings == ()
-    assert [api for api, _ in admin.link.sent] == [ApiKey.DESCRIBE_CONFIGS]
+@pytest.fixture
+def users(paths: ChangePaths) -> Users:
+    return Users(paths)
 
 
-async def test_auto_partitioner_assumes_murmur2_with_a_warning_if_the_topic_is_empty(
-    admin: FakeAdmin, operator_of: Make
-) -> None:
-    fill(admin, crc32, keys=0)
-    assert "Assuming murmur2" in (await operator_of().plan(tombstones("auto"))).warnings[0]
+@pytest.mark.parametrize("has_keys", [False, True])
+@pytest.mark.parametrize("policy", ["compact", "delete"])
+@pytest.mark.parametrize("place", [crc32, java])
+async def test_key_goes_where_the_topic_has_it_after_one_sample(users, place, policy, has_keys) -> None:
+    users.fill(place, policy)
+    await users.assert_placed(place, has_keys=has_keys)
+    assert (users.notes, len(users.cluster.fetches)) == ([], len(users.cluster.brokers))
 
 
-async def test_produce_plan_detects_a_partitioner_mismatch_even_if_one_partition_is_offline(
-    admin: FakeAdmin, operator_of: Make
-) -> None:
-    fill(admin, crc32)
-    admin.put("users", ((1,),) * 6, topic_id=admin.topics["users"].id, leaderless=(2,))
-    assert "--partitioner crc32" in (await operator_of().plan(tombstones())).warnings[-1]
+async def test_tombstones_are_evidence_only_if_there_is_no_other(users) -> None:
+    users.fill(crc32, value=None)
+    await users.assert_placed(crc32)
+    users.fill(java, value=None)
+    await users.assert_placed(crc32)
 
 
-async def test_produce_requires_read_permission_only_with_the_auto_partitioner(
-    admin: FakeAdmin, operator_of: Make
-) -> None:
-    fill(admin, crc32)
-    admin.link.set_handler(ApiKey.FETCH, lambda _: {"error_code": ErrorCode.TOPIC_AUTHORIZATION_FAILED})
-    executor = operator_of()
-    plan = await executor.plan(tombstones())
-    assert "could not be read" in plan.warnings[0]
-    assert (await executor.apply(plan)).is_done
+@pytest.mark.parametrize("topic", ["empty", "keyless", "two keys", "unreadable"])
+async def test_topic_without_evidence_keeps_murmur2_without_a_note(users, topic) -> None:
+    if topic == "keyless":
+        users.logs[0].append([(None, b"old")])
+    elif topic == "two keys":
+        users.fill(java, keys=2)
+    elif topic == "unreadable":
+        users.fill(crc32, "delete")
+        users.cluster.denied.add("users")
+    await users.assert_placed(java)
+    assert users.notes == []
+
+
+async def test_unreadable_compacted_topic_gets_a_note_and_fails_only_with_auto(users) -> None:
+    users.fill(crc32)
+    users.cluster.denied.add("users")
+    await users.assert_placed(java)
+    assert "could not be read" in users.notes[0]
     with pytest.raises(ConfigError, match="requires Read"):
-        await executor.plan(tombstones("auto"))
+        await users.assert_placed(java, partitioner="auto")
+
+
+async def test_unreachable_leader_does_not_hide_the_partitioner(users) -> None:
+    users.fill(crc32)
+    users.cluster.unreachable.add(3)
+    plan = await users.executor().plan(Produce("users", Given(), has_keys=True))
+    assert plan.facts == ("partitioner   crc32",)
+
+
+async def test_nothing_is_sampled_without_a_key_to_place_or_with_a_named_partitioner(users) -> None:
+    users.fill(custom)
+    await users.write(NewRecord(b"v"), NewRecord(None, b"k", partition=2))
+    await users.assert_placed(crc32, partitioner="crc32", has_keys=True)
+    assert (users.cluster.fetches, users.notes) == ([], [])
+
+
+@pytest.mark.parametrize("place", [custom, grown])
+@pytest.mark.parametrize(("policy", "value"), [("compact", b"new"), ("compact", None), ("delete", None)])
+async def test_record_that_may_miss_the_value_that_it_replaces_is_a_harm(users, place, policy, value) -> None:
+    users.fill(place, policy)
+    key = next(key for key in KEYS if place(key) % 6 != java(key) % 6)
+    with pytest.raises(GuardError, match="--confirm users"):
+        await users.write(NewRecord(value, key))
+    assert {value for log in users.logs for value in log.values()} == {b"old"}
+
+
+@pytest.mark.parametrize("place", [custom, grown])
+async def test_unexplained_keys_do_not_stop_values_for_an_uncompacted_topic(users, place) -> None:
+    users.fill(place, "delete")
+    await users.assert_placed(java)
+
+
+async def test_dry_run_lists_the_harm_of_an_unknown_partitioner(users) -> None:
+    users.fill(custom)
+    plan = await users.executor(is_dry_run=True).plan(Produce("users", Given(), has_keys=True))
+    assert [harm.kind for harm in plan.harms] == [HarmKind.MISPLACE_KEYS]
 
 
 @pytest.mark.parametrize(("longs", "texts", "warnings"), [(9, 0, 1), (9, 1, 1), (1, 9, 0), (0, 0, 0)])

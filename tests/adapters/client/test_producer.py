@@ -24,6 +24,7 @@ from ktui.adapters.common.errors import (
     UnknownOutcomeError,
 )
 from ktui.adapters.records.writing.buffered_writer import BufferedWriter
+from ktui.adapters.records.writing.line_report import LineReport
 from ktui.adapters.records.writing.new_records import NewRecord, ProduceResult
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.in_memory_dead_letters import InMemoryDeadLetters
@@ -104,7 +105,7 @@ def test_producer_retries_keep_the_order_and_store_each_record_once(cluster: Clu
     writer = cluster.writer(batch_bytes=100)
     cluster.write(writer, *map(record, range(1, 31)))
     assert cluster.values == [b"%d" % number for number in range(1, 31)]
-    assert (writer.landed, writer.first_unwritten) == ({0: ProduceResult(30, 0, 29)}, None)
+    assert (writer.landed, writer.line_report) == ({0: ProduceResult(30, 0, 29)}, LineReport(31))
 
 
 def test_producer_treats_a_duplicate_sequence_number_as_an_acknowledgement(cluster: Cluster) -> None:
@@ -117,7 +118,7 @@ def test_producer_reports_an_unknown_outcome_after_lost_responses(cluster: Clust
     cluster.admin.link.breaks.add(ApiKey.PRODUCE)
     with pytest.raises(UnknownOutcomeError, match=r"closed the connection.*may or may not have been stored"):
         cluster.write(writer := cluster.writer(), record(1))
-    assert (cluster.values, writer.landed, writer.first_unwritten) == ([b"1"], {}, 1)
+    assert (cluster.values, writer.landed, writer.line_report) == ([b"1"], {}, LineReport(2, unknown=(1,)))
     assert len(cluster.batches) > 1
 
 
@@ -144,7 +145,7 @@ def test_producer_writes_to_healthy_partitions_before_failing_on_an_unavailable_
     cluster.admin.put("t", ((1,), (2,)), leaderless=(1,) if error is NoResponseError else ())
     with pytest.raises(error):
         cluster.write(writer := cluster.writer(), record(1), record(2, 1), record(3))
-    assert (writer.landed, writer.first_unwritten) == ({0: ProduceResult(2, 0, 1)}, 2)
+    assert (writer.landed, writer.line_report) == ({0: ProduceResult(2, 0, 1)}, LineReport(4, unwritten=(2,)))
 
 
 def test_producer_follows_a_moved_leader(cluster: Cluster) -> None:
@@ -169,7 +170,7 @@ def test_producer_stops_after_a_rejection_and_counts_buffered_records_as_unwritt
     writer = cluster.writer(batch_bytes=100)
     with pytest.raises(RequestError, match="a compacted topic requires a key"):
         cluster.write(writer, record(1), *(record(number, 1) for number in range(2, 50)))
-    assert (writer.first_unwritten, len(cluster.batches)) == (1, 1)
+    assert (writer.line_report, len(cluster.batches)) == (LineReport(1), 1)
 
 
 def test_producer_counts_acknowledged_records_as_written_while_another_leader_is_down(
@@ -186,7 +187,7 @@ def test_producer_counts_acknowledged_records_as_written_while_another_leader_is
         await writer.close()
 
     cluster.run(interrupt())
-    assert (writer.landed, writer.first_unwritten) == ({0: ProduceResult(1, 0, 0)}, 2)
+    assert (writer.landed, writer.line_report) == ({0: ProduceResult(1, 0, 0)}, LineReport(2))
 
 
 def test_producer_stops_accepting_records_while_a_leader_is_down(cluster: Cluster) -> None:

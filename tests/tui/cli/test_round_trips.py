@@ -164,6 +164,18 @@ def test_produce_takes_seven_round_trips(
 
 
 @pytest.mark.usefixtures("one_input_line")
+@pytest.mark.parametrize("partitions", [3, 12])
+def test_detecting_the_partitioner_takes_at_most_three_more_round_trips(
+    cluster: SimulatedCluster, monkeypatch: pytest.MonkeyPatch, partitions: int
+) -> None:
+    cluster.topics["orders"] = BROKERS * (partitions // 3)
+    work = produce_lines(cluster.target, "orders", TextLineParser(b"key"), largest_record=1_000, as_json=True)
+    code, round_trips = cluster.run(work, monkeypatch)
+    assert (code, cluster.counts()["Fetch"] > 0) == (0, True)
+    assert round_trips <= 7 + 3
+
+
+@pytest.mark.usefixtures("one_input_line")
 def test_refused_produce_requests_no_producer_id(
     cluster: SimulatedCluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING
 from ktui.adapters.changes.change import Change, SubjectKind
 from ktui.adapters.changes.dry_run import NO_VALIDATION, ONE_PARTITION, validate_if_possible
 from ktui.adapters.changes.guard import GuardName
-from ktui.adapters.changes.harms import without_absent_harms
+from ktui.adapters.changes.harms import Harm, without_absent_harms
 from ktui.adapters.changes.optional_reads import optional_reads_timeout
 from ktui.adapters.changes.outdated_plans import as_reviewed
 from ktui.adapters.changes.plan import ChangeOutcome, ChangePlan, ChangeProgress, ChangeStage, OutcomeState
@@ -170,7 +170,11 @@ def _print_objections(plan: ChangePlan) -> None:
 
 def print_harms(plan: ChangePlan) -> None:
     for harm in plan.harms:
-        print_error(f"harm: {safe(harm.sentence)}")
+        print_error(harm_line(harm))
+
+
+def harm_line(harm: Harm) -> str:
+    return f"harm: {safe(harm.sentence)}"
 
 
 def _print_harms_to_confirm(plan: ChangePlan) -> None:

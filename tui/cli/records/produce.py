@@ -7,10 +7,12 @@ from dataclasses import replace
 from functools import partial
 from typing import Any
 
+import click
+
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.records.writing.lines import JsonLineParser, LineParser, TextLineParser, parse_header
-from ktui.tui.cli.changes.change_command import ChangeCommand, parse_field_values
+from ktui.tui.cli.changes.change_command import CONFIRMED, ChangeCommand, parse_field_values
 from ktui.tui.cli.exits import print_note, run_command
 from ktui.tui.cli.records.registry_options import RegistryOptions
 
@@ -28,6 +30,13 @@ produce = ChangeCommand(
     TOPIC-value, and keys with the latest schema of TOPIC-key if that subject exists.
     """,
     runs="records.produce.handle_produce",
+    besides=[
+        click.Option(
+            ["--confirm", CONFIRMED],
+            metavar="TOPIC",
+            help="Accept harms in the input, such as expired timestamps, without a prompt.",
+        )
+    ],
 )
 
 
@@ -65,6 +74,7 @@ def handle_produce(target: ConnectionConfig, given: dict[str, Any]) -> None:
             partitioner=partitioner,
             ignores_tiered_storage=ignores_tiered_storage,
             is_single_record=is_single_record,
+            confirmed=given[CONFIRMED],
         )
     )
 

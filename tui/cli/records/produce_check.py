@@ -1,73 +1,133 @@
-"""Asks on a terminal, and otherwise warns, before `ktui produce` writes records that are probably a mistake."""
+"""Finds the input lines that `ktui produce` would turn into malformed records, and asks about harms."""
 
 from __future__ import annotations
 
 import json
 import shlex
-from collections.abc import Awaitable, Callable, Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, field
+from typing import Final
 
+from ktui.adapters.changes.change import Confirmation
+from ktui.adapters.changes.harms import Harm, HarmKind
 from ktui.adapters.common.decoded_text import RecordPart
-from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.parsing.json_fields import try_parse_json
 from ktui.adapters.records.writing.lines import LineParser, TextLineParser
-from ktui.adapters.records.writing.new_records import NewRecord
+from ktui.adapters.records.writing.new_records import NewRecord, line_prefix
 from ktui.adapters.schemas.plain_records import (
     TopicSchemas,
     describe_unencoded,
 )
-from ktui.tui.cli.exits import print_note
+from ktui.tui.cli.changes.run_change import harm_line
+from ktui.tui.cli.exits import print_error
+from ktui.tui.cli.records.terminal_input import TerminalInput
 from ktui.tui.text.sanitise import safe
+
+OPENING_LINES: Final = (b"{", b"[")
+"""The lines with which indented JSON starts."""
+CheckedItem = NewRecord | tuple[Harm, ...]
 
 
 @dataclass
 class ProduceCheck:
-    """A check of the input, up to its first record with a value."""
+    """A check of the input. While `is_watching` is false, only the records in `OPENING_LINES` need to pass it."""
 
     topic: str
     schemas: TopicSchemas
     lines: LineParser
     is_single_record: bool = False
-    confirm: Callable[[str], Awaitable[bool]] | None = None
-    is_done: bool = False
+    is_watching: bool = True
+    _is_first: bool = True
+    _held: NewRecord | None = None
+    """A line of unfinished JSON. Only the next line shows whether it is a fragment or just an invalid record."""
     _reported: set[str] = field(default_factory=set)
 
-    async def inspect(self, record: NewRecord) -> None:
-        """Report what looks wrong with a record. Raises ConfigError if the user declines to write it."""
-        self.is_done = bool(record.value)
-        warnings = [warning for warning in self._warnings(record) if warning not in self._reported]
-        self._reported.update(warnings)
-        if self.confirm is None:
-            for warning in warnings:
-                print_note(warning)
-        elif warnings and not await self.confirm("\n".join((*map(safe, warnings), "Write anyway?"))):
-            raise ConfigError(f"Cancelled. Nothing was written from line {record.number} on.")
+    def inspect(self, record: NewRecord) -> Iterator[CheckedItem]:
+        """Yield the records that are ready to be written, each after its harms."""
+        yield from self.release(record)
+        is_suspect = self._is_first or record.value in OPENING_LINES
+        if is_suspect and self._splits_lines and _is_unfinished_json(record.value or b""):
+            self._held = record
+            self.is_watching = True
+        else:
+            yield from self._checked(record, is_fragment=False)
+
+    def release(self, following: NewRecord | None = None) -> Iterator[CheckedItem]:
+        """Yield the record that was held back, if any, given the next one or the end of the input."""
+        held, self._held = self._held, None
+        if held is not None:
+            yield from self._checked(
+                held, is_fragment=following is not None and self._continues(held, following)
+            )
 
     def schema_warning(self, parts: Iterable[RecordPart]) -> str:
         """Return the warning for unencoded keys or values, with the option that encodes them."""
         option = f"--schema-registry {shlex.quote(self.schemas.url)}"
         return f"{describe_unencoded(self.topic, parts)} To encode the records, add {option}"
 
-    def _warnings(self, record: NewRecord) -> Iterator[str]:
+    @property
+    def _splits_lines(self) -> bool:
+        return isinstance(self.lines, TextLineParser) and not self.is_single_record
+
+    @property
+    def _separator(self) -> bytes | None:
+        return self.lines.separator if isinstance(self.lines, TextLineParser) else None
+
+    def _continues(self, held: NewRecord, following: NewRecord) -> bool:
+        start = b"" if self._separator is None else (following.key or b"") + self._separator
+        text = (held.value or b"") + b"\n" + start + (following.value or b"")
+        return _is_unfinished_json(text) or isinstance(try_parse_json(text), dict | list)
+
+    def _checked(self, record: NewRecord, *, is_fragment: bool) -> Iterator[CheckedItem]:
+        harms = tuple(
+            Harm(HarmKind.WRITE_MALFORMED_RECORDS, f"{line_prefix(record.number)}{sentence}", mistake)
+            for mistake, sentence in self._mistakes(record, is_fragment=is_fragment)
+            if mistake not in self._reported
+        )
+        self._reported.update(harm.resource for harm in harms)
+        self._is_first &= not record.value
+        self.is_watching = self._is_first or (bool(self.schemas.parts) and "schema" not in self._reported)
+        if harms:
+            yield harms
+        yield record
+
+    def _mistakes(self, record: NewRecord, *, is_fragment: bool) -> Iterator[tuple[str, str]]:
+        """Yield the name and the description of each mistake."""
         if parts := self.schemas.unencoded(record):
-            yield self.schema_warning(parts)
-        if not isinstance(self.lines, TextLineParser):
-            return
-        if self.lines.separator is not None and _is_split_json(record, self.lines.separator):
+            yield "schema", self.schema_warning(parts)
+        separator = self._separator if self._is_first else None
+        if separator is not None and _is_split_json(record, separator):
             yield (
-                f"--key-separator cuts the JSON in line {record.number} in two. Put a key before the JSON, "
-                "or use --key instead."
+                "separator",
+                "--key-separator cuts the JSON in two. Put a key before the JSON, or use --key instead.",
             )
-        elif self.lines.separator is not None and _is_split_json_key(record, self.lines.separator):
+        elif separator is not None and _is_split_json_key(record, separator):
             yield (
-                f"--key-separator cuts the JSON key in line {record.number} in two. Use a separator that the keys "
-                "do not contain, such as a tab."
+                "separator",
+                (
+                    "--key-separator cuts the JSON key in two. Use a separator that no key contains, such as a tab."
+                ),
             )
-        elif not self.is_single_record and _is_unfinished_json(record.value or b""):
+        elif is_fragment:
             yield (
-                "The input looks like indented JSON, but each line becomes a separate record. Use --single-record "
-                "for one document, or pipe several through `jq -c`."
+                "indentation",
+                (
+                    "The input looks like indented JSON, but each line becomes a separate record. Use --single-record "
+                    "for one document, or pipe several through `jq -c`."
+                ),
             )
+
+
+async def ask_about_harms(
+    confirmed: str | None, terminal: TerminalInput | None, harms: Sequence[Harm], confirmation: Confirmation
+) -> str | None:
+    """Print the harms, and return the text of `--confirm`, or else what the user types on the terminal."""
+    lines = [harm_line(harm) for harm in harms]
+    if confirmed is not None or terminal is None:
+        for line in lines:
+            print_error(line)
+        return confirmed
+    return await terminal.ask("\n".join((*lines, f"Type {safe(confirmation.expected)} to continue:")))
 
 
 def _is_unfinished_json(data: bytes) -> bool:

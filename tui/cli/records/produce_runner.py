@@ -16,6 +16,7 @@ from functools import partial
 from importlib import import_module
 from typing import Final
 
+from ktui.adapters.changes.harms import harm_documents
 from ktui.adapters.changes.operations.produce import Produce, ProduceProgress, starting_writer
 from ktui.adapters.changes.plan import ChangeOutcome
 from ktui.adapters.client.connections.config import ConnectionConfig
@@ -32,7 +33,6 @@ from ktui.adapters.records.encoding.topic_encoders import (
     load_file_encoders,
 )
 from ktui.adapters.records.writing.lines import MAX_LINE_BYTES, JsonLineParser, LineParser
-from ktui.adapters.records.writing.new_records import NewRecord
 from ktui.adapters.schemas.plain_records import TopicSchemas, look_up_schemas
 from ktui.adapters.schemas.subjects import call_registry
 from ktui.frozen import frozen
@@ -40,7 +40,7 @@ from ktui.tui.cli.changes.run_change import is_interactive, report_dry_run, repo
 from ktui.tui.cli.exits import ExitCode, exit_code_for, print_error, print_note
 from ktui.tui.cli.printing import print_change_result
 from ktui.tui.cli.progress_line import ProgressLine
-from ktui.tui.cli.records.produce_check import ProduceCheck
+from ktui.tui.cli.records.produce_check import OPENING_LINES, CheckedItem, ProduceCheck, ask_about_harms
 from ktui.tui.cli.records.registry_options import RegistryOptions
 from ktui.tui.cli.records.terminal_input import TerminalInput
 from ktui.tui.text.sanitise import safe
@@ -77,7 +77,7 @@ class InputRecords:
     """Whether the whole input counts as one line."""
     check: ProduceCheck | None = field(default=None, kw_only=True)
 
-    async def __aiter__(self) -> AsyncIterator[NewRecord | None]:
+    async def __aiter__(self) -> AsyncIterator[CheckedItem | None]:
         line_number, buffer, check = 1, bytearray(), self.check
         next_chunk = self._start_read()
         while True:
@@ -97,20 +97,28 @@ class InputRecords:
             self._check_length(buffer, line_number)
             for start in others:
                 record = self.lines.parse_line(bytes(buffer), line_number)
-                if record is not None:
-                    if check is not None and not check.is_done:
-                        await check.inspect(record)
+                if record is None:
+                    pass
+                elif check is not None and (check.is_watching or record.value in OPENING_LINES):
+                    for item in check.inspect(record):
+                        yield item
+                else:
                     yield record
                 self.position.lines = line_number
                 line_number += 1
                 buffer = bytearray(start)
                 if line_number % _LINES_PER_YIELD == 0:
                     await asyncio.sleep(0)
-        record = self.lines.parse_line(bytes(buffer), line_number) if buffer else None
+        for item in self._last_items(bytes(buffer), line_number):
+            yield item
+
+    def _last_items(self, line: bytes, line_number: int) -> Iterator[CheckedItem]:
+        """Yield the record of a last line without a line break, and any record that the check has held back."""
+        record = self.lines.parse_line(line, line_number) if line else None
         if record is not None:
-            if check is not None and not check.is_done:
-                await check.inspect(record)
-            yield record
+            yield from (record,) if self.check is None else self.check.inspect(record)
+        if self.check is not None:
+            yield from self.check.release()
 
     def _check_length(self, buffer: bytearray, line_number: int) -> None:
         """Raise an error if the buffered line is already too long to become a record."""
@@ -142,11 +150,9 @@ async def produce_lines(
     partitioner: str | None = None,
     ignores_tiered_storage: bool = False,
     is_single_record: bool = False,
+    confirmed: str | None = None,
 ) -> int:
-    """Produce the lines from standard input, print where they were written and return the exit code.
-
-    Records are encoded with schemas if `by` names a registry or the profile has schema files.
-    """
+    """Produce standard input, encoded with the registry `by` or the profile's schema files. Return the exit code."""
     with (
         TerminalInput() if TerminalInput.is_needed() and not target.is_dry_run else nullcontext() as terminal
     ):
@@ -156,8 +162,7 @@ async def produce_lines(
         if by is not None or target.schema_files:
             lines = replace(lines, encoders=await call_registry(partial(_load_encoders, target, topic, by)))
         schemas = await look_up_schemas(target, topic) if by is None else TopicSchemas()
-        confirm = terminal.confirm if terminal is not None and is_interactive() else None
-        check = ProduceCheck(topic, schemas, lines, is_single_record, confirm)
+        check = ProduceCheck(topic, schemas, lines, is_single_record)
         if schemas.failure:
             print_note(schemas.failure)
         if target.is_dry_run and schemas.parts and not as_json:
@@ -171,9 +176,11 @@ async def produce_lines(
             records.tally,
             largest_record=largest_record,
             partitioner=partitioner,
-            partitions_by_key=_partitions_by_key(lines),
+            has_keys=_has_keys(lines, is_dry_run=target.is_dry_run),
             ignores_tiered_storage=ignores_tiered_storage,
             typed_key=_key_to_check(lines),
+            ask=partial(ask_about_harms, confirmed, terminal if is_interactive() else None),
+            note=print_note,
         )
         if isinstance(lines, JsonLineParser):
             change = replace(change, warn=lines.warn)
@@ -197,7 +204,7 @@ async def _run_produce(
             with _showing_progress(records), starting_writer(cluster.operator.admin, plan) as started:
                 outcome = await cluster.operator.apply(started, report=report_lost)
         except (AdapterError, asyncio.CancelledError):
-            if as_json and tally.records:
+            if as_json and (tally.records or tally.harms or (tally.lines and tally.lines.unknown)):
                 _print_json_summary(topic, tally)
             raise
     return _report_result(topic, outcome, tally, as_json=as_json)
@@ -218,12 +225,12 @@ def _key_to_check(lines: LineParser) -> bytes | None:
     return lines.key if sys.stderr.isatty() and not is_encoded else None
 
 
-def _partitions_by_key(lines: LineParser) -> bool:
-    """Return whether the input can have keys, and no option chooses their partition."""
+def _has_keys(lines: LineParser, *, is_dry_run: bool) -> bool:
+    """Return whether the options show that records are partitioned by key. A dry run assumes that JSON has keys."""
     if lines.partition is not None:
         return False
     if isinstance(lines, JsonLineParser):
-        return not lines.keeps_partition
+        return is_dry_run and not lines.keeps_partition
     return lines.key is not None or lines.separator is not None
 
 
@@ -298,6 +305,7 @@ def _print_json_summary(topic: str, tally: ProduceProgress) -> None:
 
 def _summary_document(topic: str, tally: ProduceProgress) -> dict[str, object]:
     """Return the JSON summary of the record counts and offsets that were written to each partition."""
+    lines = tally.lines
     return {
         "topic": topic,
         "records": tally.records,
@@ -305,4 +313,8 @@ def _summary_document(topic: str, tally: ProduceProgress) -> dict[str, object]:
             {"partition": index, "records": written.records, "first": written.first, "last": written.last}
             for index, written in sorted(tally.landed.items())
         ],
+        "harms": harm_documents(tally.harms),
+        "stopped": None
+        if lines is None
+        else {"next_line": lines.next_line, "unwritten": lines.unwritten, "unknown": lines.unknown},
     }

@@ -94,19 +94,18 @@ class TerminalInput:
         if self._lines.empty() and not self._editor.line:
             _write(f"{fit_text(hint, sys.stderr)}\n")
 
-    async def confirm(self, prompt: str) -> bool:
-        """Ask a yes/no question. Earlier input, and the rest of a paste, remain records and cannot answer it."""
+    async def ask(self, prompt: str) -> str:
+        """Return the line that is typed at a prompt. Earlier input and the rest of a paste remain records."""
         while self._loop.time() < self._input_at + _PASTE_PAUSE_S:  # noqa: ASYNC110 - silence is not an event
             await asyncio.sleep(_PASTE_PAUSE_S)
         unfinished = self._editor.take_line()
         self._flush_echo()
         self._response = self._loop.create_future()
-        _write(("\n" if unfinished else "") + fit_text(f"{prompt} [y/N]", sys.stderr) + " ")
-        if (await self._response).strip().lower() not in (b"y", b"yes"):
-            return False
+        _write(("\n" if unfinished else "") + fit_text(prompt, sys.stderr) + " ")
+        response = await self._response
         self._editor.insert(unfinished)
         self._flush_echo()
-        return True
+        return response.decode(errors="replace").strip()
 
     def _read_keys(self) -> None:
         self._input_at, data = self._loop.time(), b""

@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import AsyncIterator, Mapping
+from collections.abc import AsyncIterator, Mapping, Sequence
 from dataclasses import replace
 from functools import partial
 from typing import TYPE_CHECKING
 
+from ktui.adapters.changes.change import Confirmation
+from ktui.adapters.changes.harms import Harm, HarmKind
 from ktui.adapters.changes.operations.produce import HEADERS, KEY, PARTITION, Produce
 from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.common.errors import AdapterError, ConfigError
@@ -33,9 +35,20 @@ class SingleRecord:
     """An asynchronous record stream that yields exactly one record."""
 
     record: NewRecord
+    harms: tuple[Harm, ...] = ()
+    """The harms that the user has accepted by sending the record again."""
 
-    async def __aiter__(self) -> AsyncIterator[NewRecord | None]:
+    async def __aiter__(self) -> AsyncIterator[NewRecord | tuple[Harm, ...] | None]:
+        if self.harms:
+            yield self.harms
         yield self.record
+
+    async def confirm(self, harms: Sequence[Harm], confirmation: Confirmation) -> str:
+        """Return the confirmation of accepted harms. Raises ConfigError to show any other."""
+        for harm in harms:
+            if harm not in self.harms:
+                raise ConfigError(harm.sentence)
+        return confirmation.expected
 
 
 class _TextKeyError(ConfigError):
@@ -49,6 +62,7 @@ class ProduceForm(FormScreen):
         self._state = state
         self._topic = topic
         self._accepts_plain_text = self._accepts_text_key = False
+        self._harms: tuple[Harm, ...] = ()
         self.sentence = ""
         """The confirmation message with the record's partition and offset, set after a successful send."""
         topic_state = state.newest.topics.get(topic)
@@ -75,7 +89,7 @@ class ProduceForm(FormScreen):
             record = new_record.build_record(values, await self._load_encoders())
             if warning := await self._schema_warning(record):
                 return FormOutcome(False, safe(warning))
-            change = Produce(self._topic, SingleRecord(record), origin="the console")
+            change = Produce(self._topic, SingleRecord(record, self._harms), origin="the console")
             if not (self._accepts_text_key or self._schema_file(RecordPart.KEY)):
                 change = replace(change, typed_key=record.key)
             await run_on_feed(self._state.feed, lambda cluster: write(cluster, change))
@@ -99,6 +113,8 @@ class ProduceForm(FormScreen):
             return ""
         self._accepts_plain_text = True
         problem = describe_unencoded(self._topic, parts) if parts else schemas.failure
+        if parts:
+            self._harms = (Harm(HarmKind.WRITE_MALFORMED_RECORDS, problem),)
         return f"{problem} Send again to write it anyway, or use ktui produce --schema-registry."
 
     def _schema_file(self, part: RecordPart) -> SchemaFile | None:
@@ -123,16 +139,18 @@ async def write(cluster: LiveCluster, change: Produce) -> None:
 
     Raises ConfigError, which asks for a partition, if a single record may miss its key in a compacted topic.
     """
-    record = change.records.record if isinstance(change.records, SingleRecord) else None
-    if record is not None:
-        change = replace(change, partitions_by_key=record.key is not None and record.partition is None)
+    record = None
+    if isinstance(change.records, SingleRecord):
+        record = change.records.record
+        has_keys = record.key is not None and record.partition is None
+        change = replace(change, has_keys=has_keys, ask=change.records.confirm)
     plan = await cluster.operator.plan(change)
     assert isinstance(plan.change, Produce)
     if plan.change.key_warning and not plan.refusals:
         raise _TextKeyError(f"{plan.change.key_warning} Send again to write it anyway.")
     placement = None if plan.refusals else plan.change.placement
-    if record is not None and placement is not None and (conflict := placement.conflict(record)):
-        raise ConfigError(f"Enter a partition and send again. {conflict}")
+    if record is not None and placement is not None and (harm := placement.harm(record)):
+        raise ConfigError(f"Enter a partition and send again. {harm.sentence}")
     await cluster.operator.apply(plan)
 
 

@@ -3,6 +3,7 @@ from __future__ import annotations
 import asyncio
 import json
 import os
+import re
 from collections.abc import AsyncIterator
 from pathlib import Path
 from unittest.mock import AsyncMock
@@ -22,9 +23,20 @@ from ktui.adapters.common.errors import (
     RequestError,
     UnknownOutcomeError,
 )
+from ktui.adapters.records.writing.line_report import LineReport
 from ktui.adapters.records.writing.new_records import NewRecord, ProduceResult
 from tests.adapters.changes.examples import Given, with_orders
 from tests.adapters.changes.fake_admin import SECOND_ID, FakeAdmin
+
+TWO_WRITTEN = (
+    "Wrote 2 records before the error. Lines 1 to 2 are stored. No later line is stored. "
+    "To continue, filter the same input with `tail -n +3`."
+)
+
+INTERRUPTED = (
+    "Interrupted. Wrote 3 records to orders. Lines 1 to 3 are stored. No later line is stored. "
+    "To continue, filter the same input with `tail -n +4`."
+)
 
 
 class Producing:
@@ -86,7 +98,7 @@ async def test_produce_stops_at_an_invalid_record_after_writing_the_earlier_reco
     assert outcome.state is OutcomeState.INCOMPLETE
     assert (
         outcome.sentence
-        == "line 3: partition 2 does not exist: orders has 2 partitions (0 to 1). Wrote 2 records before the error."
+        == f"line 3: partition 2 does not exist: orders has 2 partitions (0 to 1). {TWO_WRITTEN}"
     )
     assert isinstance(change.tally.stopped_by, ConfigError)
     assert state.writer.stored == records[:2]
@@ -114,10 +126,7 @@ async def test_produce_sends_a_large_compressible_record_if_the_topics_size_limi
 async def test_record_above_the_topic_size_limit_is_not_sent(state: Producing) -> None:
     state.writer.largest_batch = 1_000
     records = [*numbered(2), NewRecord(os.urandom(2_000), number=3), NewRecord(b"v", number=4)]
-    message = (
-        r"^line 3: a record of 2,070 bytes is too large.* at most 1,000 .*\. Wrote 2 records before the "
-        r"error\.$"
-    )
+    message = rf"^line 3: a record of 2,070 bytes is too large.* at most 1,000 .*\. {re.escape(TWO_WRITTEN)}$"
     with pytest.raises(RequestError, match=message):
         await state.write(Given(*records))
     assert state.writer.stored == records[:2]
@@ -139,7 +148,7 @@ async def test_produce_error_reports_how_many_records_were_written(
     state.writer.fails_at, state.writer.error = 3, error
     with pytest.raises(type(error)) as caught:
         await state.write(Given(*numbered(5)))
-    message = "too large. Wrote 2 records before the error; line 3 is the first unacknowledged record."
+    message = f"too large. {TWO_WRITTEN}"
     assert str(caught.value) == message
     assert state.results()[0][0] == ended
     assert state.results()[0][1].endswith(message)
@@ -186,11 +195,11 @@ async def test_interrupted_produce_reports_how_many_records_were_written(state: 
         await task
     assert state.writer.flushes == 1
     assert change.tally.records == 3
-    assert reports[-1] == ChangeProgress(ChangeStage.INTERRUPTED, "Interrupted. Wrote 3 records to orders.")
+    assert reports[-1] == ChangeProgress(ChangeStage.INTERRUPTED, INTERRUPTED)
     assert state.results() == [("unknown", reports[-1].sentence)]
-    change.tally.first_unwritten = 2
+    change.tally.lines = LineReport(3, unknown=(2,))
     message = operation_for(change).interruption_message(change, ChangeStage.SENT)
-    assert message.endswith("; line 2 is the first unacknowledged record.")
+    assert "Line 1 is stored. Line 2 may or may not be stored." in message
 
 
 async def test_all_records_are_reported_as_written_if_the_producer_is_interrupted_while_closing(
@@ -200,4 +209,4 @@ async def test_all_records_are_reported_as_written_if_the_producer_is_interrupte
     change = Produce("orders", Given(*numbered(3)))
     with pytest.raises(asyncio.CancelledError):
         await state.operator.apply(await state.operator.plan(change))
-    assert state.results() == [("unknown", "Interrupted. Wrote 3 records to orders.")]
+    assert state.results() == [("unknown", INTERRUPTED)]

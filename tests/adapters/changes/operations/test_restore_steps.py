@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import re
 from contextlib import nullcontext
 from dataclasses import replace
@@ -156,7 +157,7 @@ def upload(monkeypatch) -> Mock:
     upload = Mock(
         run=AsyncMock(),
         written=1,
-        has_unacknowledged=False,
+        unknown=0,
         translate=lambda _, old: old,
         rewind_error=lambda _: None,
     )
@@ -200,11 +201,30 @@ async def test_target_is_checked_just_before_writing(
 async def test_failed_upload_is_an_outcome_if_the_cluster_may_have_changed(
     restore_to, upload, target, written, is_unknown
 ) -> None:
-    upload.run.side_effect, upload.written, upload.has_unacknowledged = TIMEOUT, written, is_unknown
+    upload.run.side_effect, upload.written, upload.unknown = TIMEOUT, written, int(is_unknown)
     evidence = await (await restore_to(target))._fill(EMPTY)
     assert evidence.is_unknown is is_unknown
     assert is_unknown or not evidence.is_complete
     assert "Add --config" not in evidence.sentences[-1]
+
+
+async def test_interrupted_restore_counts_the_records_in_flight(context, tmp_path, monkeypatch) -> None:
+    records = [stored(offset, value="v" * 300_000) for offset in range(4)]  # Each fills a batch.
+    path = write_backup(tmp_path / "file", records)
+    change = RestoreTopic(path, target=EXISTING).with_backup(await verify_backup(path))
+
+    def answer_only_once(batches: list[ProducerBatch]) -> None:
+        if send.call_count > 1:
+            batches[0].is_in_flight = True
+            raise asyncio.CancelledError
+        batches[0].is_acknowledged = True
+
+    monkeypatch.setattr(Producer, "send", send := AsyncMock(side_effect=answer_only_once))
+    with pytest.raises(asyncio.CancelledError):
+        await restore_steps.RestoreRun(context, Mock(), change)._fill(EMPTY)
+    context.report_waiting.assert_called_with(
+        "The restore stopped with 1 of 4 records acknowledged, 1 more that may be stored, and 2 not stored."
+    )
 
 
 async def test_failed_upload_is_an_error_if_nothing_changed(restore_to, upload) -> None:

@@ -15,19 +15,23 @@ WEEK = {"retention.ms": "604800000", "cleanup.policy": "delete"}
 
 
 def warned_lines(configs: dict[str, str], records: list[NewRecord]) -> list[int]:
+    """Return the lines that get a warning, and the negated number of a line that has expired."""
     admin, lines = FakeAdmin(), list[int]()
     admin.put("orders", ((1,),) * 6)
     preparer = RecordPreparer(admin.topics["orders"], configs, "crc32", lambda line, _: lines.append(line))
     for record in records:
-        preparer.prepare(record)
+        if preparer.check_timestamp(record):
+            lines.append(-record.number)
+        if record.key is not None and record.partition is None:
+            preparer.partition_for(record, record.key)
     return lines
 
 
 @pytest.mark.parametrize(
     ("configs", "days"),
     [
-        (WEEK, [8]),
-        (WEEK | {"cleanup.policy": "compact,delete"}, [8]),
+        (WEEK, [-8]),
+        (WEEK | {"cleanup.policy": "compact,delete"}, [-8]),
         (WEEK | {"cleanup.policy": "compact"}, []),
         (WEEK | {"retention.ms": "-1"}, []),
         (WEEK | {"message.timestamp.type": "LogAppendTime"}, [0]),

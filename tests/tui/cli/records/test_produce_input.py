@@ -51,6 +51,10 @@ def test_editor_edits_typed_text_and_keeps_pasted_text_wherever_reads_end(size: 
         (b"{}\n{}", PLAIN, VALUE, "--schema-registry"),
         (b"a:null\nb:null", KEYED, (RecordPart.KEY,), "--schema-registry"),
         (b'{"a": 1}\n{', PLAIN, (), None),
+        (b'{"broken":\n', PLAIN, (), None),
+        (b'{"a": 1\n{"a": 2}', PLAIN, (), None),
+        (b"x\n{\ny", PLAIN, (), None),
+        (b'k:{\n "a": 1}', KEYED, (), "--single-record"),
         (b"[INFO] started", PLAIN, (), None),
         (b'[1]:{"a": 1}', KEYED, (), None),
         (b"a:null", KEYED, VALUE, None),
@@ -63,13 +67,25 @@ async def test_likely_mistake_is_reported_once_before_the_first_record(
     lines: TextLineParser,
     subjects: tuple[RecordPart, ...],
     option: str | None,
-    capsys: pytest.CaptureFixture[str],
 ) -> None:
     check = ProduceCheck("orders", TopicSchemas(subjects), lines)
     records = InputRecords(lines, Mock(side_effect=[data, b""]), check=check)
-    first, *later = [capsys.readouterr().err async for record in records if record]
-    assert option in first if option else not first
-    assert not any(later)
+    items = [item async for item in records if item]
+    harms = [item for item in items if isinstance(item, tuple)]
+    assert harms == items[:1] if option else not harms
+    assert all(option in harm.sentence for (harm,) in harms)
+    assert [item.number for item in items[len(harms) :]] == [*range(1, len(data.splitlines()) + 1)]
+
+
+@pytest.mark.parametrize(("data", "subjects"), [(b'[]\n{\n "a": 1\n}', ()), (b"\0\0\0\0\1\2\ntext", VALUE)])
+async def test_later_mistake_is_reported_before_its_line(
+    data: bytes, subjects: tuple[RecordPart, ...]
+) -> None:
+    lines = TextLineParser(keeps_bytes=True)
+    check = ProduceCheck("orders", TopicSchemas(subjects), lines)
+    records = InputRecords(lines, Mock(side_effect=[data, b""]), check=check)
+    first, (harm,), second, *_ = [item async for item in records if item]
+    assert (first.number, harm.sentence[:7], second.number) == (1, "line 2:", 2)
 
 
 @pytest.mark.parametrize("data", [b"a\x04\x04", b"a\r\x04"])

@@ -29,7 +29,7 @@ def test_unfinished_line_is_shown_again_after_a_suspension():
 
 
 def test_question_wraps_between_words():
-    script = SCRIPT.format(action="await terminal.confirm('record ' * 20)")
+    script = SCRIPT.format(action="await terminal.ask('record ' * 20 + '[y/N]')")
     with Terminal([sys.executable, "-c", script], columns=80) as terminal:
         terminal.wait_for("[y/N]")
         assert terminal.screen().split().count("record") == 20

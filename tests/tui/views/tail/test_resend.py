@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from pathlib import Path
 from unittest.mock import AsyncMock, Mock
-from zlib import crc32
 
 import pytest
 
@@ -18,7 +17,7 @@ from ktui.tui.dialogs.records import produce_form
 from ktui.tui.views.resend import form
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.in_memory_dead_letters import InMemoryDeadLetters
-from tests.adapters.changes.keyed_records import KEYS, fill, java
+from tests.adapters.changes.keyed_records import KEYS, fill
 from tests.tui.group_builders import view
 from tests.tui.scripted_tail import Tails, record
 from tests.tui.views.tailing import publish_tail, tail_of
@@ -204,13 +203,13 @@ async def test_down_key_in_the_resend_form_moves_to_the_end_of_a_long_json_value
 
 
 @pytest.mark.usefixtures("sent")
-async def test_resend_with_a_new_key_asks_for_a_partition_if_the_topic_does_not_use_murmur2(
+async def test_resend_with_a_new_key_asks_for_a_partition_if_no_known_partitioner_matches(
     tails: Tails, monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
     admin = FakeAdmin()
-    fill(admin, crc32, topic="orders")
-    key = next(key for key in KEYS if crc32(key) % 6 != java(key) % 6)
-    partition = crc32(key) % 6
+    fill(admin, lambda key: key[-1], topic="orders")
+    key = KEYS[0]
+    partition = key[-1] % 6
     operator = ChangeExecutor(admin, ConnectionConfig(), paths=ChangePaths(tmp_path / "audit", tmp_path))
     cluster = Mock(operator=Mock(plan=operator.plan, apply=AsyncMock()))
     monkeypatch.setattr(form, "write", lambda _, change: produce_form.write(cluster, change))
