@@ -47,7 +47,11 @@ def plan_facts(change: SendBack, choice: SendBackSelection) -> Iterator[str]:
         seconds = ceil(len(choice.letters) / change.rate) + trial_count * change.wait_s
         duration = f"{seconds}s" if seconds < 2 * _MINUTE_S else f"{round(seconds / _MINUTE_S):,} min"
         yield f"At {counted(change.rate, 'record')} per second, this takes about {duration}."
-    if choice.in_transactions and not any(target.is_unreadable for target in choice.written_to):
+    if (
+        choice.letters
+        and choice.in_transactions
+        and not any(target.is_unreadable for target in choice.written_to)
+    ):
         yield "Batches are transactional: read_committed consumers see each record once, even after an interruption."
 
 
@@ -90,7 +94,7 @@ def plan_warnings(change: SendBack, choice: SendBackSelection, readers: Readers)
         yield from _consumer_warnings(name, choice.by_target[name], readers[name], choice)
         yield from _partition_warnings(change, target, choice)
         yield from _target_warnings(change, target, choice)
-    if not choice.in_transactions:
+    if choice.letters and not choice.in_transactions:
         max_duplicates = counted(min(len(choice.letters), batch_length(change.rate)), "record")
         reason = f" (not authorized: requires Write on transactional ID {change.transactional_id})"
         reason = "" if change.without_transactions else reason
