@@ -53,6 +53,23 @@ def test_group_reset_sets_offsets_and_a_consumer_resumes_from_them(group: Group)
     assert intent["parameters"]["moves"][0] == {"topic": group.topic, "index": 0, "before": 5, "after": 0}
 
 
+def test_group_reset_past_the_end_needs_the_group_name(group: Group) -> None:
+    words = ("group", "reset", group.name, "--to-offset", "455", "--execute")
+    ran = group.real.ktui(*words)
+    assert (ran.returncode, "up to 15 records" in ran.stderr) == (3, True)
+    assert group.offsets() == {0: 3, 1: 2}
+    group.real.done(*words, "--confirm", group.name)
+    assert group.offsets() == {0: 10, 1: 10}
+
+
+@pytest.mark.matrix
+def test_loop_of_resets_needs_no_confirmation(group: Group) -> None:
+    for _ in range(12):
+        group.real.done("group", "reset", group.name, "--to-earliest", "--execute")
+        group.real.done("group", "reset", group.name, "--shift-by", "1", "--execute")
+    assert group.offsets() == {0: 1, 1: 1}
+
+
 @pytest.mark.matrix
 def test_group_changes_are_refused_while_a_member_is_active(group: Group) -> None:
     consumer = group.consumer()

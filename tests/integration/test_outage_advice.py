@@ -245,3 +245,53 @@ def test_only_in_sync_replica_is_not_dropped_with_its_reassignment(outage: Outag
     for words in (("partition", "cancel", "--all"), (*move, f"{outage.topic}:0=2:3")):
         assert "--allow-unclean" in real.refused(GUARD_EXIT, *words)
     outage.recover()
+
+
+@pytest.mark.usefixtures("with_elr")
+def test_last_eligible_leader_is_not_unregistered_by_its_id_alone(outage: Outage) -> None:
+    outage.create([2, 3], min_isr=1)
+    outage.lose_broker(2, FaultAction.STOP)
+    outage.write()
+    outage.lose_broker(3, FaultAction.STOP)
+    assert outage.eligible() == {3}
+    harm = refused_harm(outage.real, "broker", "unregister", "3", "--confirm", "3")
+    assert f"{outage.topic}-0" in harm
+    assert "3 and lose eligible leader" in harm
+    assert "harm:" not in outage.real.ktui("broker", "unregister", "2", "--dry-run").stderr
+    outage.recover()
+
+
+def refused_harm(real: Real, *words: str) -> str:
+    ran = real.ktui(*words)
+    assert ran.returncode == GUARD_EXIT, ran.stderr
+    return ran.stderr.partition("harm:")[2]
+
+
+def test_cancellation_that_stops_writes_needs_the_topic_name(outage: Outage) -> None:
+    real = outage.real
+    if not real.cluster.zookeeper:
+        skip_inapplicable("a KRaft controller completes the reassignment without the stopped broker")
+    outage.create([2, 3], min_isr=2)
+    outage.lose_broker(2, FaultAction.STOP)
+    # This waits for broker 2.
+    real.done("partition", "reassign", "--move", f"{outage.topic}:0=1:2", "--no-wait", "--execute", *NO_LIMIT)
+    wait_until(lambda: 1 in outage.partition.isr, SERVER_PATIENCE_S, "the new replica is in sync")
+    outage.write()
+    assert "acks=all will fail" in refused_harm(real, "partition", "cancel", outage.topic)
+    real.done("partition", "cancel", outage.topic, "--confirm", outage.topic)
+    wait_until(lambda: outage.partition.isr == {3}, SERVER_PATIENCE_S, "the partition is under min ISR")
+    outage.recover()
+
+
+def test_offline_partition_gets_an_empty_leader_only_after_a_confirmation(outage: Outage) -> None:
+    real = outage.real
+    outage.create([2], min_isr=1, is_unclean=True)
+    outage.lose_broker(2, FaultAction.STOP)
+    move = ("partition", "reassign", "--move", f"{outage.topic}:0=1", "--no-wait", "--execute", *NO_LIMIT)
+    assert "loses all records" in refused_harm(real, *move, "--confirm", outage.topic)
+    real.done(*move, "--confirm", f"{outage.topic} and elect empty replicas")
+    # Any broker's start makes the controller look for leaders. KRaft also does that every five minutes.
+    outage.lose_broker(3, FaultAction.STOP)
+    real.cluster.inject_fault(FaultAction.RESTART, "broker-3")
+    wait_until(lambda: outage.partition.leader == 1, SERVER_PATIENCE_S, "the empty replica leads")
+    wait_until(lambda: real.bounds(outage.topic) == (0, 0), SERVER_PATIENCE_S, "the records are gone")

@@ -37,8 +37,8 @@ def past_end_check(change: ResetOffsets, unread: Mapping[TopicPartition, range])
             ResetTarget.TIME: "The time is in the future, and so",
         }.get(change.aim, "The offset in the file")
         text = (
-            f"{target} is past the end of {first_few(names, _MAX_NAMED_PARTITIONS)}. {change.group} will skip all "
-            f"that it has not read there: up to {counted(sum(map(len, unread.values())), 'record')}. "
+            f"{target} is past the end of {first_few(names, _MAX_NAMED_PARTITIONS)}. Group {change.group} will skip "
+            f"all that it has not read there: up to {counted(sum(map(len, unread.values())), 'record')}. "
             "If you intend that, reset to latest."
         )
         harms = (Harm(HarmKind.SKIP_RECORDS, text, change.group),)

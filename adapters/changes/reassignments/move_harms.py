@@ -82,7 +82,8 @@ async def empty_leader_harms(
         Harm(
             HarmKind.ELECT_EMPTY_REPLICAS,
             f"Offline now: {name_partitions([key for key in exposed if key[0] == topic])}. With {_UNCLEAN}=true, "
-            "Kafka will elect a new, empty replica, which loses all records. Start an original replica first.",
+            "Kafka can elect the new, empty replica by itself, which loses all records. Start an original replica "
+            "first.",
             topic,
         )
         for topic, values in configs.items()
