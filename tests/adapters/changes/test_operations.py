@@ -395,7 +395,7 @@ async def test_bulk_deletion_keeps_a_topics_saved_definition_if_the_topic_may_ha
     with_orders(stage.admin)
     plan = await stage.operator.plan(DeleteTopics((DeleteTopic("orders"), DeleteTopic("others"))))
 
-    async def delete(spec: DeleteTopic, *, timeout_s: float) -> ChangeResult:
+    async def delete(spec: DeleteTopic, *, timeout_s: float, before_retry=None) -> ChangeResult:
         del timeout_s
         if spec.name == "orders":
             return ChangeResult(ErrorCode.POLICY_VIOLATION, "not this one")

@@ -296,7 +296,7 @@ async def test_multi_topic_delete_stops_at_the_first_failure_and_lists_the_remai
     two.admin.put("c", ((1, 2),))
     delete = two.admin.delete
 
-    async def only_a(spec: DeleteTopic, *, timeout_s: float) -> ChangeResult:
+    async def only_a(spec: DeleteTopic, *, timeout_s: float, before_retry=None) -> ChangeResult:
         if spec.name == "a":
             return await delete(spec, timeout_s=timeout_s)
         raise NoResponseError("no controller")
