@@ -414,13 +414,15 @@ async def _compute_target_offsets(
     valid = {key: min(max(wanted, first[key]), end[key]) for key, wanted in targets.items()}
     unread = {key: range(max(offsets.get(key, 0), first[key]), end[key]) for key in keys}
     overshot = {
-        key: unread[key] for key in keys if unread[key] and _is_past_end(change, targets[key], end[key])
+        key: rest for key, rest in unread.items() if rest and _is_past_end(change, targets[key], rest.stop)
     }
-    if clamped := _name_partitions(
-        [key for key in keys if valid[key] != targets[key] and key not in overshot]
-    ):
-        warnings.append(f"The offset is out of range for {clamped}. The nearest valid offset will be used.")
+    warnings += _clamp_warnings([key for key in keys if valid[key] != targets[key] and key not in overshot])
     return _TargetOffsets(valid, offsets, end, skipped, overshot, tuple(warnings))
+
+
+def _clamp_warnings(keys: Sequence[TopicPartition]) -> Iterator[str]:
+    if keys:
+        yield f"The offset is out of range for {_name_partitions(keys)}. The nearest valid offset will be used."
 
 
 def _is_past_end(change: ResetOffsets, wanted: int, end: int) -> bool:

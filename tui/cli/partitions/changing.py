@@ -14,6 +14,7 @@ from ktui.adapters.changes.operations.cancel_reassignment import CancelReassignm
 from ktui.adapters.changes.operations.clear_throttle import ClearThrottle
 from ktui.adapters.changes.operations.elect_leaders import ElectLeaders
 from ktui.adapters.changes.operations.reassign import Reassign, ReassignOperation
+from ktui.adapters.changes.plan import ChangePlan
 from ktui.adapters.changes.reassignments.partition_selection import electable_partitions, selected_partitions
 from ktui.adapters.changes.reassignments.progress import fetch_reassignments
 from ktui.adapters.changes.reassignments.request import (
@@ -148,16 +149,23 @@ async def reassign(
                 return await show_plan(
                     cluster.operator, change, then="add --execute to start the reassignment."
                 )
-            plan = await operator.plan(change)
-            if plan.harms:
-                words = with_confirmation(_typed_args(wanted, change), plan.confirmation.expected)
-                plan = replace(plan, command=format_ktui_command(words, target))
+            plan = _with_typed_command(await operator.plan(change), wanted, change, target)
             if moves_per_broker is not None and not operator.is_dry_run:
                 return await execute_run(operator, plan, confirmed=confirmed)
             return await execute_change(operator, plan, confirmed=confirmed, tells_moves=True)
         except NothingToDoError as nothing:
             print_message(str(nothing))
             return ExitCode.DONE
+
+
+def _with_typed_command(
+    plan: ChangePlan, wanted: ReassignmentRequest, change: Reassign, target: ConnectionConfig
+) -> ChangePlan:
+    """Return the plan with the user's own command as the one that accepts its harms."""
+    if not plan.harms:
+        return plan
+    words = with_confirmation(_typed_args(wanted, change), plan.confirmation.expected)
+    return replace(plan, command=format_ktui_command(words, target))
 
 
 def _typed_args(wanted: ReassignmentRequest, change: Reassign) -> tuple[str, ...]:

@@ -2,6 +2,10 @@
 
 from __future__ import annotations
 
+from contextlib import asynccontextmanager
+from types import SimpleNamespace
+from unittest.mock import AsyncMock
+
 import pytest
 
 from ktui.adapters.changes.executor import ChangeExecutor
@@ -12,9 +16,11 @@ from ktui.adapters.changes.operations.cancel_reassignment import CancelReassignm
 from ktui.adapters.changes.operations.reassign import Reassign
 from ktui.adapters.changes.operations.unregister_broker import UnregisterBroker
 from ktui.adapters.changes.outdated_plans import as_reviewed
+from ktui.adapters.changes.reassignments.request import ReassignmentRequest
 from ktui.adapters.changes.reassignments.throttle import FOLLOWER_RATE, LEADER_RATE
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import GuardError
+from ktui.tui.cli.partitions import changing
 from tests.support.clusters.placed_cluster import PlacedCluster
 from tests.tui.builders import kraft, partition, topic
 
@@ -141,6 +147,20 @@ async def test_phrase_for_several_topics_has_no_count(cluster, executor):
     cluster.create("others")
     plan = await executor.plan(Reassign({ORDERS: (2,), ("others", 0): (1, 2)}))
     assert plan.confirmation.expected == "several topics"
+
+
+async def test_refusal_repeats_the_command_as_it_was_typed(cluster, executor, monkeypatch):
+    @asynccontextmanager
+    async def open_cluster(*_, **__):
+        yield SimpleNamespace(operator=executor, snapshot=AsyncMock(side_effect=executor.snapshot))
+
+    monkeypatch.setattr(changing, "open_cluster", open_cluster)
+    cluster.record_bytes = 11 * GIB
+    wanted = ReassignmentRequest(moves=("orders:0=2",))
+    with pytest.raises(
+        GuardError, match=r"--assignment\sorders:0=2\s--no-wait\s--execute\s--confirm\sorders"
+    ):
+        await changing.reassign(ConnectionConfig(), wanted, throttle=None, is_real=True, waits=False)
 
 
 async def test_growth_during_the_review_stops_an_unthrottled_reassignment(cluster, executor):
