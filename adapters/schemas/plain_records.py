@@ -31,14 +31,12 @@ class TopicSchemas(NamedTuple):
 
     def unencoded(self, record: NewRecord) -> list[RecordPart]:
         """Return the parts that have a subject, but no schema ID in this record."""
-        data = {RecordPart.KEY: record.key, RecordPart.VALUE: record.value}
-        names = {name for name, _ in record.headers}
         return [
             part
             for part in self.parts
-            if (given := data[part]) is not None
+            if (given := record.key if part is RecordPart.KEY else record.value) is not None
             and not has_schema_prefix(given)
-            and ID_HEADERS[part] not in names
+            and all(name != ID_HEADERS[part] for name, _ in record.headers)
         ]
 
 

@@ -64,7 +64,8 @@ class LineReport:
         if first > 1:
             yield f"{_lines(1, first - 1).capitalize()} {'is' if first == 2 else 'are'} stored."
         if self._is_scattered:
-            counts = [f"{len(self.unwritten):,} {'is' if len(self.unwritten) == 1 else 'are'} not stored"]
+            verb = "is" if len(self.unwritten) == 1 else "are"
+            counts = [f"{len(self.unwritten):,} {verb} not stored"] if self.unwritten else []
             counts += [f"{len(self.unknown):,} may or may not be stored"] if self.unknown else []
             yield f"Of {_lines(first, last)}, {', '.join(counts)}, and the others are stored."
         elif self.unknown:

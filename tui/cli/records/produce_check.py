@@ -42,6 +42,12 @@ class ProduceCheck:
     """A line of unfinished JSON. Only the next line shows whether it is a fragment or just an invalid record."""
     _reported: set[str] = field(default_factory=set)
 
+    def concerns(self, record: NewRecord) -> bool:
+        """Return whether a record needs `inspect`, which would slow down the copy of a topic with a schema."""
+        if self._is_first or self._held is not None or record.value in OPENING_LINES:
+            return True
+        return bool(self.schemas.unencoded(record))
+
     def inspect(self, record: NewRecord) -> Iterator[CheckedItem]:
         """Yield the records that are ready to be written, each after its harms."""
         yield from self.release(record)

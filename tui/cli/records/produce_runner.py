@@ -99,7 +99,9 @@ class InputRecords:
                 record = self.lines.parse_line(bytes(buffer), line_number)
                 if record is None:
                     pass
-                elif check is not None and (check.is_watching or record.value in OPENING_LINES):
+                elif check is not None and (
+                    check.concerns(record) if check.is_watching else record.value in OPENING_LINES
+                ):
                     for item in check.inspect(record):
                         yield item
                 else:
