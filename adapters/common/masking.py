@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
+import json
 import re
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
 from functools import lru_cache
 from typing import Any, Final
@@ -34,6 +35,8 @@ _ENVELOPE_KEYS: Final = {"schema", "payload"}
 _LOSSY_FORMS: Final = (TextForm.PROTOBUF, TextForm.KAFKA, TextForm.MSGPACK, TextForm.COMMAND)
 """The forms whose bytes may hold more than their text shows."""
 _Header = tuple[str, bytes | None]
+HiddenValues = Callable[[], Sequence[str] | None]
+"""Returns the casefolded values that masks hide in a record, or None if they cannot be told apart."""
 
 
 @frozen
@@ -48,6 +51,8 @@ class MaskRule:
     topic: str
     field: str | None = None
     part: RecordPart = RecordPart.VALUE
+    unmasked_headers: tuple[str, ...] = ()
+    """The patterns of the headers that the rule leaves visible."""
 
 
 class Masks:
@@ -77,7 +82,9 @@ class Masks:
         """
         return self._cached_rules(topic, part)
 
-    def mask_headers(self, topic: str, headers: tuple[_Header, ...]) -> tuple[_Header, ...]:
+    def mask_headers(
+        self, topic: str, headers: tuple[_Header, ...], hidden_values: HiddenValues
+    ) -> tuple[_Header, ...]:
         """Return the headers to display. This returns them unchanged, and subclasses hide copies of masked data."""
         return headers
 
@@ -98,6 +105,35 @@ class Masks:
 
 
 NO_MASKS: Final = Masks()
+
+
+def values_hidden_by(masked: DecodedText, reading: DecodedText) -> list[str] | None:
+    """Return the casefolded strings and numbers that masking has removed, or None if the data is not decoded."""
+    if reading.note:
+        return None
+    if not masked.is_masked:
+        return []
+    if masked.text == MASK and not reading.text.lstrip().startswith(("{", "[")):
+        return [reading.text.casefold()] if reading.text else []
+    try:
+        content = parse_json_last_wins(reading.text)
+        shown = MASK if masked.text == MASK else parse_json_last_wins(masked.text)
+        return [text.casefold() for text in _hidden_leaves(content, shown) if text]
+    except (ValueError, RecursionError):
+        return None
+
+
+def _hidden_leaves(content: object, shown: object) -> Iterator[str]:
+    if isinstance(content, dict):
+        for name, value in content.items():
+            yield from _hidden_leaves(value, shown.get(name) if isinstance(shown, dict) else shown)
+    elif isinstance(content, list):
+        for index, value in enumerate(content):
+            yield from _hidden_leaves(value, shown[index] if isinstance(shown, list) else shown)
+    elif shown == MASK and content is not None and not isinstance(content, bool):
+        yield content if isinstance(content, str) else dump_exact_json(content)
+        if isinstance(content, str) and not content.isascii():  # A header can hold JSON with escapes.
+            yield json.dumps(content)[1:-1]
 
 
 def _without_branch_names(path: Sequence[PathStep], reading: DecodedText) -> list[tuple[PathStep, ...]]:

@@ -45,6 +45,7 @@ def create_workers(target: ConnectionConfig) -> tuple[ConnectWorker, ...]:
             timeout_s=target.timeout_s,
             via=target.via,
             tls=tls,
+            mask_rules=target.mask_rules,
             words=("--kafka-connect", address.url) if needs_option else (),
         )
         for address in target.connect

@@ -56,6 +56,12 @@ class _UnconsumedRange(NamedTuple):
     end: int
 
 
+def locating_phrases(message: str) -> list[str]:
+    """Return the parts of an exception's message by which the failed record is found. They hold none of its data."""
+    locations = (found[0] for expression in _LOCATION_PATTERNS if (found := expression.search(message)))
+    return [*locations, *(marker for marker in _CONVERTERS if marker in message)]
+
+
 def location_from_trace(trace: str | None) -> PartitionOffset | None:
     """Return the topic, partition and offset named in a stack trace, or None if it names none."""
     for expression in _LOCATION_PATTERNS:

@@ -11,7 +11,7 @@ import json
 import re
 import time
 import urllib.error
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from functools import partial
 from typing import Any, Final, NamedTuple, TypeVar
 from urllib.parse import quote
@@ -20,6 +20,7 @@ from ktui.adapters.authentication.security import TlsSettings
 from ktui.adapters.authentication.tls import create_https_context
 from ktui.adapters.common.daemon_thread import start
 from ktui.adapters.common.errors import ConnectionLostError, NoResponseError, ProtocolError, RequestError
+from ktui.adapters.common.masking import MaskRule
 from ktui.adapters.common.secret import Secret
 from ktui.adapters.common.web_address import WebAddress
 from ktui.adapters.connectors.configuration import (
@@ -123,6 +124,7 @@ class ConnectWorker:
         via: Tunnel | None = None,
         tls: TlsSettings | None = None,
         words: tuple[str, ...] = (),
+        mask_rules: Sequence[MaskRule] = (),
     ) -> None:
         """Create a client. `words` are the command-line arguments that select this worker, if a command needs them.
 
@@ -130,6 +132,7 @@ class ConnectWorker:
         """
         self.url = address.url
         self.words = words
+        self._mask_rules = mask_rules
         self._timeout_s = timeout_s
         self._rest = ConnectRestClient(address, timeout_s, via, tls)
         self._declared: dict[str, frozenset[str]] = {}
@@ -138,7 +141,16 @@ class ConnectWorker:
 
     async def connectors(self) -> tuple[Connector, ...]:
         """Fetch all connectors with their tasks."""
-        return await self._run_in_thread(self._fetch_all)
+        return tuple(map(self._masked, await self._run_in_thread(self._fetch_all)))
+
+    def _masked(self, connector: Connector) -> Connector:
+        if not self._mask_rules:
+            return connector
+        from ktui.adapters.connectors.trace_masks import (
+            with_masked_traces,
+        )  # It loads the code that reads records.
+
+        return with_masked_traces(connector, self._mask_rules)
 
     async def connector(self, name: str) -> Connector:
         """Fetch one connector with its tasks. Raises RequestError if it does not exist."""
@@ -298,7 +310,7 @@ class ConnectWorker:
     def _build_connector(self, info: Any, status: Any) -> Connector:
         """Build a connector from its info and status responses, masking its declared passwords."""
         declared = self._password_settings(str(info["config"].get(_CLASS)))
-        return parse_connector(info, status, declared, self.url)
+        return self._masked(parse_connector(info, status, declared, self.url))
 
     def _fetch_configuration(self, name: str) -> ConnectorConfig:
         response = self._get_resource(name, "/config")

@@ -10,13 +10,14 @@ import asyncio
 import contextlib
 import time
 from collections import deque
-from collections.abc import Mapping, Set
+from collections.abc import Mapping, Sequence, Set
 from dataclasses import dataclass, field
 from math import inf
 from pathlib import Path
 from typing import Final, NamedTuple
 
 from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.common.masking import MaskRule
 from ktui.adapters.dlq.dead_letter import (
     DeadLetter,
     FailureCause,
@@ -33,7 +34,7 @@ from ktui.adapters.dlq.journal import (
     journal_path,
     read_journal,
 )
-from ktui.adapters.dlq.masks import origin_headers
+from ktui.adapters.dlq.masks import DeadLetterMasks, origin_headers
 from ktui.adapters.dlq.topic_log import TopicAccess, TopicLog
 from ktui.adapters.records.record import Headers
 from ktui.frozen import frozen
@@ -153,8 +154,9 @@ class CauseCounter:
     Each step continues where the previous one stopped. Steps must not run concurrently.
     """
 
-    def __init__(self, topic: str) -> None:
+    def __init__(self, topic: str, mask_rules: Sequence[MaskRule]) -> None:
         self.topic = topic
+        self._masks = DeadLetterMasks(mask_rules)
         self._reset(None)
 
     def _reset(self, topic_id: bytes | None) -> None:
@@ -235,6 +237,8 @@ class CauseCounter:
     def _count_dead_letter(self, dead_letter: DeadLetter) -> None:
         """Count a dead letter under its cause, or as overflow if there are too many causes."""
         self._records += 1
+        if self._masks.hides_messages(self.topic, dead_letter.record.headers):
+            dead_letter = dead_letter._replace(cause=dead_letter.cause.without_messages())
         if dead_letter.cause not in self._accumulators:
             if len(self._accumulators) >= MAX_CAUSES:
                 self._overflow_count += 1

@@ -8,6 +8,7 @@ from functools import lru_cache
 from hashlib import sha256
 from typing import Final, NamedTuple
 
+from ktui.adapters.common.masking import MASK
 from ktui.adapters.dlq.conventions import CONVENTIONS_BY_MARKER, HeaderConvention
 from ktui.adapters.dlq.names import is_named_after, is_retry_topic_of
 from ktui.adapters.records.record import Headers, Record
@@ -54,11 +55,21 @@ class FailureCause(NamedTuple):
     root_exception: str | None = None
     """The innermost exception of the stack trace; None if there is none or it adds nothing."""
     root_message: str | None = None
+    unmasked_outer_id: str | None = None
+    """The `outer_id`, if the messages from which it is derived are masked."""
+
+    def without_messages(self) -> FailureCause:
+        """Return the cause with its messages masked. Its IDs stay, so that they select the same dead letters."""
+        return self._replace(
+            message=self.message and MASK,
+            root_message=self.root_message and MASK,
+            unmasked_outer_id=self.outer_id,
+        )
 
     @property
     def outer_id(self) -> str:
         """Return the ID without the root cause, which all causes with the same outer exception share."""
-        return (
+        return self.unmasked_outer_id or (
             self.id
             if self.root_exception is None
             else _create_cause(self.topic, self.exception, self.message).id

@@ -1,4 +1,4 @@
-"""Masking for dead letters. A dead letter holds a record from another topic, so that topic's masks also apply."""
+"""Masking for headers and dead letters. A dead letter holds another topic's record, so that topic's masks apply too."""
 
 from __future__ import annotations
 
@@ -6,8 +6,12 @@ from collections.abc import Sequence
 from typing import Final
 
 from ktui.adapters.common.decoded_text import RecordPart
-from ktui.adapters.common.masking import MASK, MaskRule, Masks
+from ktui.adapters.common.masking import MASK, HiddenValues, MaskRule, Masks
+from ktui.adapters.common.schema_ids import ID_HEADERS
+from ktui.adapters.common.topic_patterns import matches
 from ktui.adapters.dlq.conventions import CONVENTIONS
+from ktui.adapters.dlq.dead_letter import SENT_BACK_HEADER
+from ktui.adapters.records.filters.traces import extract_traces
 from ktui.adapters.records.record import Headers
 
 _SOURCE_TOPIC_HEADERS: Final = frozenset(convention.origin[0] for convention in CONVENTIONS)
@@ -17,6 +21,22 @@ _RAW_DATA_HEADERS: Final = frozenset(
 """The headers in which Quarkus and Spring store the bytes that they could not deserialize."""
 _KEY_HEADERS: Final = frozenset(("__debezium.oldkey", "__debezium.newkey"))
 """The headers in which Debezium stores a row's other key when its primary key changes."""
+_MESSAGE_HEADERS: Final = frozenset(
+    name for one in CONVENTIONS for name in (*one.message, *one.trace, one.root_cause[1]) if name
+) | {"deserialization-failure-reason", "deserialization-failure-cause"}
+"""The headers with an exception's message, which can quote any part of a value in any notation."""
+_POSITION_HEADERS: Final = (
+    frozenset(
+        name
+        for one in CONVENTIONS
+        for name in (one.sign, one.group, one.timestamp, one.root_cause[0], *one.origin, *one.exception)
+        if name
+    )
+    | {SENT_BACK_HEADER, *ID_HEADERS.values()}
+) - _MESSAGE_HEADERS
+"""The headers that say where and how a record failed, or which schema it has, and nothing about its content."""
+_MIN_QUOTED_LENGTH: Final = 3
+"""A shorter value occurs inside unrelated headers by chance, so it must equal the whole header."""
 
 
 def origin_headers(headers: Headers) -> Headers:
@@ -39,11 +59,43 @@ class DeadLetterMasks(Masks):
                 rules += super().rules_for(value.decode(errors="replace"), part)
         return rules
 
-    def mask_headers(self, topic: str, headers: Headers) -> Headers:
-        """Return the headers for display, hiding those that contain a copy of a masked key or value."""
-        if not any(self.rules_for(topic, part, headers) for part in RecordPart):
+    def mask_headers(self, topic: str, headers: Headers, hidden_values: HiddenValues) -> Headers:
+        """Return the headers for display, hiding those that hold masked data or may hold it."""
+        key_rules = self.rules_for(topic, RecordPart.KEY, headers)
+        rules = key_rules + self.rules_for(topic, RecordPart.VALUE, headers)
+        if not rules:
             return headers
-        hidden = _RAW_DATA_HEADERS
-        if self.rules_for(topic, RecordPart.KEY, headers):
-            hidden |= _KEY_HEADERS
-        return tuple((name, MASK.encode() if name in hidden else value) for name, value in headers)
+        masks_whole_value = any(rule.field is None and rule.part is RecordPart.VALUE for rule in rules)
+
+        def is_hidden(name: str, value: bytes) -> bool:
+            if name in _RAW_DATA_HEADERS or (key_rules and name in _KEY_HEADERS):
+                return True
+            if name in _POSITION_HEADERS or _is_unmasked(name, rules):
+                return False
+            if name in _MESSAGE_HEADERS:
+                return True
+            values = hidden_values()
+            if values is not None and _quotes(value, values):
+                return True
+            return (masks_whole_value or values is None) and not any(extract_traces([(name, value)]))
+
+        return tuple(
+            (name, MASK.encode() if value is not None and is_hidden(name, value) else value)
+            for name, value in headers
+        )
+
+    def hides_messages(self, topic: str, headers: Headers) -> bool:
+        """Return whether a dead letter's exception messages are masked."""
+        messages = tuple(
+            one for one in headers if one[0] in _MESSAGE_HEADERS or one[0] in _SOURCE_TOPIC_HEADERS
+        )
+        return bool(self.rules) and self.mask_headers(topic, messages, lambda: None) != messages
+
+
+def _is_unmasked(name: str, rules: Sequence[MaskRule]) -> bool:
+    return all(any(matches(pattern, name) for pattern in rule.unmasked_headers) for rule in rules)
+
+
+def _quotes(header: bytes, values: Sequence[str]) -> bool:
+    text = header.decode(errors="replace").casefold()
+    return any(value in text if len(value) >= _MIN_QUOTED_LENGTH else value == text for value in values)

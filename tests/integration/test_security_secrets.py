@@ -40,7 +40,9 @@ MARK = PASSWORD.split()[0]
 """The start of every planted secret. The rest names its setting."""
 LOGIN = f"ann:{MARK}-url"
 TUNNEL = f"{RELAY} --proxy-auth ann:{MARK}-tunnel {MARK}-argument"
-FAILING_TUNNEL = f"sh -c 'echo \"$*\" >&2; exit 1' - --token={MARK}-tunnel {{host}} {{port}}"
+FAILING_TUNNEL = (
+    f"sh -c 'echo \"$*\" >&2; exit 1' - --token=a,{MARK}-tunnel '--password=my {MARK}' {{host}} {{port}}"
+)
 WATCH_WITHOUT_PENDING_PERIODS = """
 import runpy
 from ktui.adapters.alerts import causes
@@ -228,6 +230,40 @@ def test_working_connection_reveals_no_secret(source, cluster, outputs, tmp_path
             source != "typed",
         )
     assert "to-s3" in outputs.recorded()
+    assert outputs.leaks() == {}
+
+
+def test_masked_value_appears_in_no_header_exception_or_trace(cluster, outputs, tmp_path):
+    name = f"masked-{uuid4().hex[:8]}"
+    card = f"{MARK}-card"
+    headers = [
+        ["card", card],
+        ["__connect.errors.topic", "payments"],
+        ["__connect.errors.exception.class.name", "java.lang.NumberFormatException"],
+        ["__connect.errors.exception.message", f"Bad {MARK}"],
+        ["__connect.errors.exception.stacktrace", f"x.Outer\nCaused by: x.Inner: Bad {MARK}"],
+    ]
+    line = json.dumps({"key": "k", "value": json.dumps({"card": card}), "headers": headers})
+    for words in (("topic", "create", name), ("produce", name, "--json")):
+        assert not run_command(
+            ktui(*words, "-b", cluster.bootstrap_servers), env=os.environ, input=line
+        ).returncode
+    with StubWorker() as worker:
+        worker.put("to-s3", "FAILED")
+        worker.connectors["to-s3"]["status"]["tasks"][0]["trace"] = (
+            f"java.lang.NumberFormatException: Bad {card}"
+        )
+        (tmp_path / "ktui" / "config.toml").write_text(f"""
+[profiles.live]
+bootstrap_servers = "{cluster.bootstrap_servers}"
+kafka_connect = "{worker.url}"
+masks = {{ "*" = [".card"] }}
+""")
+        outputs.options = ["-p", "live"]
+        for words in (("tail", name), ("dlq", "causes", name), ("connector", "describe", "to-s3")):
+            for form in ((), ("--json",)):
+                assert "NumberFormatException" in outputs.run(*words, *form).stdout
+        assert "***" in outputs.run("tail", name, "--count-by", "header.card").stdout
     assert outputs.leaks() == {}
 
 

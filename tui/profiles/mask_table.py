@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator
+from dataclasses import replace
 from typing import Final
 
 from ktui.adapters.common.decoded_text import RecordPart
@@ -25,10 +26,12 @@ def parse_mask_rules(profile: ConfigTable) -> tuple[MaskRule, ...]:
 
     Each topic pattern maps to true, which masks everything, or to a list of paths such as `.card.number`.
     """
-    return (
+    visible = tuple(profile.get_strings("unmasked_headers"))
+    rules = (
         *_parse_table(profile, "masks", RecordPart.VALUE),
         *_parse_table(profile, "key_masks", RecordPart.KEY),
     )
+    return tuple(replace(rule, unmasked_headers=visible) for rule in rules)
 
 
 def _parse_table(profile: ConfigTable, name: str, part: RecordPart) -> Iterator[MaskRule]:

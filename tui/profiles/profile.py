@@ -35,7 +35,7 @@ SETTINGS: Final = (
     "allow_writes", "live_log", "expect_cluster_id", "protected_topics", "traffic_bytes_per_s", "metrics",
     "schema_registry", "schemas", "key_schemas", "kafka_connect", "masks", "key_masks", "via", "addresses",
     "problems", "alerts", "all_clusters", "decoders", "key_decoders", "backfill", "discover_zookeeper",
-    "configs_from_brokers", "enforce_safeguards",
+    "configs_from_brokers", "enforce_safeguards", "unmasked_headers",
 )  # fmt: skip
 _MIN_TRAFFIC_BYTES_PER_S: Final = 10_000
 

@@ -7,7 +7,7 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import suppress
 from copy import copy
 from dataclasses import replace
-from functools import partial
+from functools import cache, partial
 from typing import Final
 
 from ktui.adapters.common.data_formats import (
@@ -18,7 +18,7 @@ from ktui.adapters.common.data_formats import (
 )
 from ktui.adapters.common.decoded_text import NULL, DecodedText, RecordPart, SchemaReader, TextForm
 from ktui.adapters.common.formats import format_limit
-from ktui.adapters.common.masking import MASK, NO_MASKS, Masks
+from ktui.adapters.common.masking import MASK, NO_MASKS, Masks, values_hidden_by
 from ktui.adapters.common.schema_file import SchemaFile
 from ktui.adapters.common.schema_ids import PREFIX, schema_id
 from ktui.adapters.parsing.json_fields import EvaluationPendingError
@@ -311,7 +311,27 @@ class Decoder:
 
     def masked_headers(self, record: Record) -> Headers:
         """Return the headers of a record with masks applied, for display, copying or export."""
-        return self.masks.mask_headers(record.topic, record.headers)
+        if not (record.headers and self.masks.rules):
+            return record.headers
+        return self.masks.mask_headers(
+            record.topic, record.headers, cache(partial(self._hidden_values, record))
+        )
+
+    def _hidden_values(self, record: Record) -> list[str] | None:
+        """Return what masks hide in the key and value, or None if they cannot locate it."""
+        hidden: list[str] = []
+        for part, data in ((RecordPart.KEY, record.key), (RecordPart.VALUE, record.value)):
+            if not data or not (rules := self.masks.rules_for(record.topic, part, record.headers)):
+                continue
+            if len(data) > self.max_bytes or (record.cut and part is RecordPart.VALUE):
+                return None
+            reading = self._interpret(data, record.topic, part, record.headers)
+            masked = self.masks.apply(reading, record.topic, part, record.headers)
+            values = values_hidden_by(masked, reading)
+            if values is None or (masked.text == MASK and all(rule.field for rule in rules)):
+                return None
+            hidden += values
+        return hidden
 
     def has_schema(
         self, data: bytes, part: RecordPart = RecordPart.VALUE, headers: Headers = (), topic: str = ""

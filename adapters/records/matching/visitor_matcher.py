@@ -52,7 +52,10 @@ class VisitorMatcher(DisplayMatcher):
         if not (self._has_own_masks or record.headers):
             return record
         if self._last is None or self._last[0] is not record:
-            headers = self._masks.mask_headers(self._topic, tuple(record.headers)) if record.headers else ()
+            whole = Record(
+                self._topic, 0, 0, -1, TimestampType.NONE, record.key, record.value, tuple(record.headers)
+            )
+            headers = tuple(self._decoder.masked_headers(whole))
             self._last = record, MaskedRecord(record, headers, self._mask)
         return self._last[1]
 

@@ -106,7 +106,7 @@ def reader(function: Reader) -> Reader:
 
 @reader
 async def dead_letter_causes(wanted: Wanted) -> str | None:
-    causes = await CauseCounter(TOPIC).step(wanted.admin, Path("/nonexistent"), "fake")
+    causes = await CauseCounter(TOPIC, ()).step(wanted.admin, Path("/nonexistent"), "fake")
     is_counted = any(cause.first_ms == NOW_MS + wanted.offset for cause in causes.causes)
     return FOUND if is_counted else " ".join(causes.faults) or None
 

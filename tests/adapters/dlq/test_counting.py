@@ -33,7 +33,7 @@ async def test_dead_letter_causes_are_listed_most_frequent_first(
     fake_cluster.fail(5, "too late")
     fake_cluster.put((DLQ, 0), b"k", b"no headers")
     fake_cluster.fail(7, "too late", [("ktui-sent-back", b"1")])
-    found = await step(CauseCounter(DLQ), fake_cluster)
+    found = await step(CauseCounter(DLQ, ()), fake_cluster)
     assert [
         (one.cause.message, one.count, one.came_back, one.first_ms, one.last_ms) for one in found.causes
     ] == [
@@ -47,7 +47,7 @@ async def test_dead_letter_causes_are_listed_most_frequent_first(
 async def test_incremental_dead_letter_count_reads_only_new_records_and_counts_each_once(
     fake_cluster: InMemoryDeadLetters,
 ) -> None:
-    counter = CauseCounter(DLQ)
+    counter = CauseCounter(DLQ, ())
     unread = [(await step(counter, fake_cluster, -1)).unread for _ in range(5)]
     assert unread == [4, 3, 2, 1, 0]
     fake_cluster.fail(5)
@@ -60,7 +60,7 @@ async def test_incremental_dead_letter_count_reads_only_new_records_and_counts_e
 async def test_recreated_dead_letter_topic_is_counted_from_the_start(
     fake_cluster: InMemoryDeadLetters,
 ) -> None:
-    counter = CauseCounter(DLQ)
+    counter = CauseCounter(DLQ, ())
     await step(counter, fake_cluster)
     fake_cluster.admin.put(DLQ, ((1,),), topic_id=b"another one.....")
     assert (await step(counter, fake_cluster)).records == 5
@@ -70,7 +70,7 @@ async def test_dead_letter_count_is_incomplete_if_a_partition_has_no_leader(
     fake_cluster: InMemoryDeadLetters,
 ) -> None:
     fake_cluster.admin.put(DLQ, ((1,), (2,)), topic_id=fake_cluster.admin.topics[DLQ].id, leaderless=(1,))
-    found = await step(CauseCounter(DLQ), fake_cluster)
+    found = await step(CauseCounter(DLQ, ()), fake_cluster)
     assert (found.records, found.partitions, found.is_complete) == (5, 1, False)
     assert found.faults == (f"Partition 1 of {DLQ} could not be read to the end: {DLQ}-1 has no leader.",)
 
@@ -78,7 +78,7 @@ async def test_dead_letter_count_is_incomplete_if_a_partition_has_no_leader(
 async def test_open_transaction_makes_the_dead_letter_count_incomplete_until_it_ends(
     fake_cluster: InMemoryDeadLetters,
 ) -> None:
-    stored, counter = fake_cluster.logs[DLQ, 0][0], CauseCounter(DLQ)
+    stored, counter = fake_cluster.logs[DLQ, 0][0], CauseCounter(DLQ, ())
     stored.state = "open"
     found = await step(counter, fake_cluster)
     assert (found.records, found.is_complete) == (0, False)
@@ -95,7 +95,7 @@ async def test_counting_dead_letters_does_not_decompress_all_partitions_at_once(
         log.append([(None, bytes(40_000))] * 100, codec=ZSTD)
     tracemalloc.start()
     try:
-        found = await CauseCounter(DLQ).step(BrokerAdmin(cluster.pool), NOWHERE, "a")
+        found = await CauseCounter(DLQ, ()).step(BrokerAdmin(cluster.pool), NOWHERE, "a")
         _, peak = tracemalloc.get_traced_memory()
     finally:
         tracemalloc.stop()
@@ -106,7 +106,7 @@ async def test_counting_dead_letters_does_not_decompress_all_partitions_at_once(
 async def test_dead_letter_count_still_reports_a_corrupt_batch_after_a_refresh(
     fake_cluster: InMemoryDeadLetters,
 ) -> None:
-    stored, counter = fake_cluster.logs[DLQ, 0][1], CauseCounter(DLQ)
+    stored, counter = fake_cluster.logs[DLQ, 0][1], CauseCounter(DLQ, ())
     stored.data = stored.data[:-1] + b"?"
     for _ in range(2):
         found = await step(counter, fake_cluster)
@@ -121,7 +121,7 @@ async def test_dead_letter_count_warns_when_it_reaches_its_limit_on_records_or_c
     monkeypatch.setattr(module, "MAX_CAUSES", 1)
     for number in (5, 6):
         fake_cluster.fail(number, "other")
-    assert (await step(CauseCounter(DLQ), fake_cluster)).faults == (
+    assert (await step(CauseCounter(DLQ, ()), fake_cluster)).faults == (
         "Only the oldest 6 records were counted.",
         "The list is limited to 1 causes. Records with other causes: 1.",
     )

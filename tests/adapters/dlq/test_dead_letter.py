@@ -113,13 +113,13 @@ def test_dead_letters_with_the_same_outer_exception_are_grouped_by_root_cause(
         for root in roots
     )
     assert one == two
-    assert (one[4:], other[4:]) == (("a.Timeout", "node #"), ("a.Invalid", None))
+    assert (one[4:6], other[4:6]) == (("a.Timeout", "node #"), ("a.Invalid", None))
     assert one.id != other.id
     assert one.outer_id == other.outer_id == with_trace(headers_of).cause.id
 
 
 def test_quarkus_dead_letter_root_cause_is_read_from_headers() -> None:
-    assert dead_letter(quarkus_headers("orders", 0, 0, "X", "no")).cause[4:] == (
+    assert dead_letter(quarkus_headers("orders", 0, 0, "X", "no")).cause[4:6] == (
         "java.sql.SQLException",
         "no rows",
     )

@@ -10,6 +10,8 @@ import pytest
 from ktui.adapters.changes.groups.partition_reads import summarize_record
 from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.common.masking import MaskRule
+from ktui.adapters.dlq.causes import CauseCounter
+from ktui.adapters.dlq.dead_letter import parse_dead_letter
 from ktui.adapters.dlq.masks import DeadLetterMasks
 from ktui.adapters.records.decoding.decoder import Decoder
 from ktui.adapters.records.resend.loader import create_resend_draft
@@ -59,3 +61,49 @@ def test_the_key_of_a_dead_letter_is_masked_in_its_summary() -> None:
     assert summarize_record(
         letter, DeadLetterMasks((MaskRule("orders", part=RecordPart.KEY),)), UTC
     ).endswith("key ***")
+
+
+TRACEPARENT = ("traceparent", b"00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01")
+
+
+@pytest.mark.parametrize(
+    ("rule", "value", "hidden"),
+    [
+        (MaskRule("orders"), ORDER, {"card", "path", "name", "type", "x-request-id"}),
+        (MaskRule("orders", unmasked_headers=("TY*",)), ORDER, {"card", "path", "name", "x-request-id"}),
+        (MaskRule("orders", ".card"), ORDER, {"card", "path", "x-request-id"}),
+        (MaskRule("orders", ".id"), ORDER, set()),
+        (MaskRule("orders", ".card"), b"not JSON", {"card", "path", "name", "type"}),
+        (MaskRule("orders", part=RecordPart.KEY), ORDER, {"name"}),
+        (MaskRule("others"), ORDER, set()),
+    ],
+)
+def test_headers_that_may_hold_a_masked_value_are_hidden(rule, value, hidden) -> None:
+    headers = {
+        "card": b"4111",
+        "path": b"/cards/4111?v=7",
+        "name": b"ANN",
+        "type": b"paid",
+        "x-request-id": b"r-4111",
+    }
+    original = record(topic="orders", key=b"ann", value=value, headers=(*headers.items(), TRACEPARENT))
+    shown = Decoder(masks=DeadLetterMasks((rule,))).masked_headers(original)
+    assert {name for name, text in shown if text == b"***"} == hidden
+
+
+@pytest.mark.parametrize("headers_of", [connect_headers, spring_headers, quarkus_headers])
+@pytest.mark.parametrize(("origin", "is_masked"), [("orders", True), ("clicks", False)])
+def test_exception_that_quotes_a_value_is_masked_but_its_class_and_position_stay(
+    headers_of, origin, is_masked
+):
+    headers = headers_of(origin, 3, 41, "java.lang.NumberFormatException", "Bad SECRET")
+    letter = record(topic="dlq", value=ORDER, headers=headers)
+    shown = parse_dead_letter(letter._replace(headers=DECODER.masked_headers(letter)))
+    assert ("SECRET" not in record_json.record_line(letter, DECODER)) is is_masked
+    assert (shown.origin, shown.cause.exception) == ((origin, 3, 41), "java.lang.NumberFormatException")
+
+    counter = CauseCounter("dlq", DECODER.masks.rules)
+    counter._count_dead_letter(unmasked := parse_dead_letter(letter))
+    (cause,) = counter._accumulators
+    assert ("SECRET" not in str(cause)) is is_masked
+    assert (cause.id, cause.outer_id) == (unmasked.cause.id, unmasked.cause.outer_id)

@@ -83,7 +83,8 @@ async def test_dead_letter_field_is_masked_if_either_the_source_topic_or_the_dlq
     async with open_console(dead_letters, tmp_path, mask_rules=(MaskRule(masked, ".card"),)) as ui:
         await ui.press("Q", "enter")
         await ui.until(lambda: "Original" in ui.text)
-        assert ui.text.count("***") == 2
+        assert ui.text.count('": "***"') + ui.text.count('":"***"') == 2
+        assert "no rows" not in ui.text
         assert "4111" not in ui.text
         dead_letter = record(topic=DLQ, value=ORDER, headers=spring_headers("orders", 1, 0, "X", "no"))
         in_the_tail = create_decoder(ui.app.state.settings, lambda: None).read_part(
@@ -103,7 +104,7 @@ async def test_dead_letter_key_is_masked_if_any_of_its_source_topics_masks_keys(
     ) as ui:
         await ui.press("3", "down", "Q")
         await ui.until(lambda: "several source topics: orders, payments" in ui.text)
-        assert "SQLException  no rows (in X: no)" in ui.text
+        assert "SQLException  *** (in X: ***)" in ui.text
         await ui.press("enter")
         await ui.until(lambda: "pending" in ui.text)
         assert "secret" not in ui.text

@@ -12,6 +12,7 @@ from ktui.adapters.polling.scope import BROKERS
 from ktui.tui.cli.cluster.status_json import iso_timestamp
 from ktui.tui.cli.csv_output import print_csv
 from ktui.tui.cli.exits import ExitCode, print_error
+from ktui.tui.cli.guarded_clusters import for_reading, with_known_profiles
 from ktui.tui.cli.printing import print_json, print_lines
 from ktui.tui.cli.text_table import table_lines
 from ktui.tui.text.dlq import cause_text
@@ -28,7 +29,10 @@ async def list_causes(target: ConnectionConfig, topic: str, *, as_json: bool, as
         await cluster.snapshot()
         executor = cluster.operator
         identity = await executor.admin.identity()
-        causes = await CauseCounter(topic).step(executor.admin, executor.state_directory, identity.cluster_id)
+        masks = for_reading(with_known_profiles(target), identity.cluster_id, topic).mask_rules
+        causes = await CauseCounter(topic, masks).step(
+            executor.admin, executor.state_directory, identity.cluster_id
+        )
     if as_json:
         print_json(causes_document(causes))
     elif as_csv:

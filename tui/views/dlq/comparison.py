@@ -94,7 +94,10 @@ def pair_lines(
     The record values get the height that the failure and the headings leave, and the trace gets any remainder.
     """
     dead_letter, original = pair
-    failure = list(_failure_lines(dead_letter, width, is_tall=height >= _MIN_FULL_LAYOUT_HEIGHT))
+    shown = parse_dead_letter(
+        dead_letter.record._replace(headers=tuple(texts.decoder.masked_headers(dead_letter.record)))
+    )
+    failure = list(_failure_lines(shown, width, is_tall=height >= _MIN_FULL_LAYOUT_HEIGHT))
     half = (width - _GAP) // 2
     record_height, origin = height - len(failure) - 1, dead_letter.cause.topic
     left = [
@@ -127,7 +130,7 @@ def pair_lines(
             for left_line, right_line in pairs
         ),
     ]
-    return (*lines, *_stack_trace_lines(dead_letter, width, height - len(lines)))
+    return (*lines, *_stack_trace_lines(shown, width, height - len(lines)))
 
 
 def _visible_differences(dead_letter: DeadLetter, original: Record, decoder: Decoder) -> list[str]:

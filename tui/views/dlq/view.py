@@ -78,7 +78,7 @@ class DeadLettersView(DetailedTableView):
 
     def __init__(self, state: ConsoleState) -> None:
         super().__init__(state)
-        self._counter = CauseCounter("")
+        self._counter = CauseCounter("", ())
         self._cause_id: str | None = None
         """The ID of the cause whose dead letters are listed, or None while the causes are listed."""
         self._previous_cause_id: str | None = None
@@ -100,7 +100,8 @@ class DeadLettersView(DetailedTableView):
         topic = str(place.subject)
         is_new = topic != self._topic
         if is_new:
-            self._counter, self._is_confirmed = CauseCounter(topic), False
+            self._counter = CauseCounter(topic, self._masks.rules)
+            self._is_confirmed = False
             self._cause_reader.value = self._cause_reader.error = None
             self._cause_reader.invalidate()
         if is_new or place.aspect != self._cause_id:

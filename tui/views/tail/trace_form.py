@@ -69,8 +69,8 @@ def trace_filters(record: Record, decoder: Decoder) -> Iterator[tuple[str, str]]
     """Yield a label and a filter expression for the record's key, unless it is masked, and for each trace ID."""
     if (expression := key_filter(record, decoder, in_any_format=True)) is not None:
         yield f"the key {safe(decoder.read_part(record, RecordPart.KEY).text[:200])}", expression
-    for trace in extract_traces(record.headers):
-        if trace.id.strip("0 "):
+    for trace in extract_traces(decoder.masked_headers(record)):
+        if trace.id.strip("0 *"):
             yield f"{safe(trace.header)} {trace.id[:200]}", f"trace:id={_quote_operand(trace.id)}"
 
 
