@@ -46,7 +46,9 @@ def test_produce_form_writes_a_record_and_a_tombstone(cluster: Sandbox, tmp_path
         terminal.press("P")
         terminal.wait_for("Resend a record", WITHIN_S)
         terminal.press("ctrl+n")
-        fill(terminal, "c42", NEXT_CHOICE)
+        fill(terminal, "c42", NEXT_CHOICE, "", "", "")
+        terminal.wait_for("This key is in partition 3", WITHIN_S)
+        terminal.press("3", "ctrl+s")
         terminal.wait_for("2 records: ", WITHIN_S)
     assert_written(own_topic)
 
@@ -55,7 +57,7 @@ def assert_written(own_topic: OwnTopic) -> None:
     records = own_topic.read()
     found = {(one.key, one.value, one.headers) for one in records}
     assert found == {(b"c42", b'{"amount": 7}', (("trace", b"abc"),)), (b"c42", None, ())}
-    assert {one.partition for one in records if one.value} == {3}
+    assert {one.partition for one in records} == {3}
     lines = [json.loads(line) for line in (own_topic.state / "ktui" / "audit.jsonl").read_text().splitlines()]
     assert [line["outcome"] for line in lines if line.get("outcome")] == ["done", "done"]
 
