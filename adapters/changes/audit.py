@@ -18,22 +18,18 @@ from pathlib import Path
 from typing import Any, Final
 from uuid import uuid4
 
-import platformdirs
-
 from ktui.adapters.changes.change import ChangeSubject
 from ktui.adapters.changes.guard import GuardName
 from ktui.adapters.changes.harms import Harm, harm_documents
 from ktui.adapters.common.errors import GuardError
+from ktui.adapters.common.state_directory import (
+    default_state_directory,
+    make_private_directory,
+)
 from ktui.frozen import frozen
 
 _FILE_MODE: Final = 0o600
-_DIRECTORY_MODE: Final = 0o700
 _RECENT_BYTES: Final = 4 << 20
-
-
-def default_state_directory() -> Path:
-    """Return the user's state directory for ktui, which may not exist yet."""
-    return platformdirs.user_state_path("ktui", appauthor=False)
 
 
 def default_audit_path() -> Path:
@@ -143,8 +139,7 @@ class AuditLog:
     def _append(self, line: Mapping[str, object]) -> None:
         """Append one JSON line and sync it to disk, creating the file and its directory if needed."""
         directory = self.path.parent
-        if not directory.is_dir():
-            directory.mkdir(parents=True, mode=_DIRECTORY_MODE, exist_ok=True)
+        make_private_directory(directory)
         is_new = not self.path.exists()
         fd = os.open(self.path, os.O_RDWR | os.O_APPEND | os.O_CREAT | os.O_CLOEXEC, _FILE_MODE)
         try:

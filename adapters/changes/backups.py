@@ -23,7 +23,6 @@ from ktui.adapters.backups.final_offsets import save_final_offsets
 from ktui.adapters.backups.group_offsets import read_topic_groups
 from ktui.adapters.backups.verification import Progress, verify_backup
 from ktui.adapters.changes.admin import AdminClient
-from ktui.adapters.changes.audit import default_state_directory
 from ktui.adapters.changes.disputes import describe_on_all_brokers
 from ktui.adapters.changes.evidence import with_message
 from ktui.adapters.changes.guard import GuardName, GuardRefusal
@@ -43,6 +42,10 @@ from ktui.adapters.common.errors import AdapterError, ConfigError, GuardError
 from ktui.adapters.common.formats import counted
 from ktui.adapters.common.last_attempt import LastAttempt
 from ktui.adapters.common.running_work import RunningWork, track
+from ktui.adapters.common.state_directory import (
+    default_state_directory,
+    make_private_directory,
+)
 from ktui.adapters.common.suggestions import STATUS
 
 _OVERRIDE: Final = "To accept the risk of losing records, delete the topic without a backup."
@@ -135,7 +138,7 @@ async def _take_backup(
     with _refusing_deletion(change.name):
         topic = await _confirmed_topic(context.admin, change)
         await _check_addresses(context.admin, topic, checked)
-        options.path.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
+        make_private_directory(options.path.parent)
         result = await _back_up(context.admin, topic, options, partial(report, "Backing up"))
         if not result.is_complete or result.header.group_errors:
             reason = next(backup_warnings(result.header, result.trailer))

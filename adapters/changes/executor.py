@@ -13,7 +13,7 @@ from pathlib import Path
 from typing import Final
 
 from ktui.adapters.changes.admin import AdminClient, ClusterInfo, TopicDefaults
-from ktui.adapters.changes.audit import AuditIntent, AuditLog, default_audit_path, default_state_directory
+from ktui.adapters.changes.audit import AuditIntent, AuditLog, default_audit_path
 from ktui.adapters.changes.change import Change, ChangeSubject, Confirmation, DocumentedChange
 from ktui.adapters.changes.evidence import evaluate_evidence, with_message
 from ktui.adapters.changes.guard import (
@@ -81,6 +81,9 @@ from ktui.adapters.common.errors import (
 )
 from ktui.adapters.common.last_attempt import LastAttempt
 from ktui.adapters.common.running_work import RunningWork, track
+from ktui.adapters.common.state_directory import (
+    default_state_directory,
+)
 from ktui.adapters.common.suggestions import naming_cluster
 from ktui.frozen import frozen
 

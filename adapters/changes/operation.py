@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import ClassVar, Final, Generic, TypeVar, cast
 
 from ktui.adapters.changes.admin import AdminClient, ClusterInfo
-from ktui.adapters.changes.audit import AuditLog, default_state_directory
+from ktui.adapters.changes.audit import AuditLog
 from ktui.adapters.changes.change import (
     NO_CONFIRMATION,
     Change,
@@ -37,6 +37,9 @@ from ktui.adapters.common.errors import (
     NotSupportedError,
     ProtocolError,
     UnknownOutcomeError,
+)
+from ktui.adapters.common.state_directory import (
+    default_state_directory,
 )
 from ktui.adapters.parsing.fields import AnyField, Values
 from ktui.adapters.polling.scope import CHANGE, LIVE, Scope

@@ -8,7 +8,9 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Final
 
-from ktui.adapters.common.atomic_file import write_atomically
+from ktui.adapters.common.state_directory import (
+    write_private,
+)
 from ktui.adapters.common.suggestions import unbroken
 
 _MAX_AGE_S: Final = 30 * 86_400
@@ -25,9 +27,7 @@ class LastAttempt:
     def save(self, message: str) -> None:
         """Remember an interruption's message."""
         with suppress(OSError):
-            self._path.parent.parent.mkdir(parents=True, mode=0o700, exist_ok=True)
-            self._path.parent.mkdir(mode=0o700, exist_ok=True)
-            write_atomically(self._path, message.encode(errors="backslashreplace"), mode=0o600, sync=False)
+            write_private(self._path, message.encode(errors="backslashreplace"))
 
     def reminder(self) -> str | None:
         """Return a warning that says when the attempt was interrupted and what it left, or None if it was not."""

@@ -26,6 +26,9 @@ from ktui.adapters.client.reader import OffsetOutOfRangeError
 from ktui.adapters.common.atomic_file import write_atomically
 from ktui.adapters.common.errors import AuthorizationError, ConfigError
 from ktui.adapters.common.file_lock import lock_now
+from ktui.adapters.common.state_directory import (
+    make_private_directory,
+)
 from ktui.adapters.dlq.dead_letter import RecordId
 from ktui.adapters.dlq.receipts import NO_RECEIPT, Receipt
 from ktui.adapters.dlq.topic_log import TopicAccess, TopicLog
@@ -196,7 +199,7 @@ class Journal:
         """Hold an exclusive lock on the journal. Raises BlockingIOError if another process is sending from this
         topic.
         """
-        path.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
+        make_private_directory(path.parent)
         with path.with_suffix(".lock").open("w") as file:
             lock_now(file.fileno())
             yield

@@ -14,6 +14,9 @@ from itertools import cycle
 from pathlib import Path
 from typing import Any, Final
 
+from ktui.adapters.common.state_directory import (
+    make_private_directory,
+)
 from ktui.adapters.sandbox import servers
 from ktui.adapters.sandbox.artifacts.downloads import class_path
 from ktui.adapters.sandbox.artifacts.java import find_java
@@ -245,7 +248,7 @@ class Sandbox:
     @contextmanager
     def _lock(self) -> Iterator[None]:
         """Hold the cross-process lock on the data directory, creating the directory if necessary."""
-        self._data_dir.mkdir(parents=True, exist_ok=True)
+        make_private_directory(self._data_dir)
         with locked(
             self._data_dir / LOCK_FILE,
             on_wait=lambda: self._progress(f"waiting for another process that is using {self._data_dir}"),

@@ -12,8 +12,9 @@ from itertools import islice
 from pathlib import Path
 from typing import Final
 
-import platformdirs
-
+from ktui.adapters.common.state_directory import (
+    default_state_directory,
+)
 from ktui.adapters.sandbox.errors import SandboxError
 from ktui.adapters.sandbox.listeners import DIRECTORY as SECURITY_FOLDER
 from ktui.adapters.sandbox.listeners import LISTENERS
@@ -27,7 +28,7 @@ _SUBDIRECTORIES: Final = ("data", "logs", "config", "tmp", SECURITY_FOLDER)
 
 def default_data_dir(mode: SandboxMode) -> Path:
     """Return the default data directory for the user's sandbox of this mode."""
-    return Path(platformdirs.user_state_dir("ktui")) / "sandbox" / mode.value
+    return default_state_directory() / "sandbox" / mode.value
 
 
 def check_spec(spec: SandboxSpec) -> None:

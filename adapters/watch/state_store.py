@@ -8,22 +8,26 @@ import logging
 import os
 import re
 from collections.abc import Callable, Iterable
+from functools import partial
 from pathlib import Path
 from typing import Any, Final, TypeVar
 from urllib.parse import quote
 
-from ktui.adapters.changes.audit import default_state_directory
-from ktui.adapters.common.atomic_file import write_atomically
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.file_lock import lock_now
+from ktui.adapters.common.state_directory import (
+    MALFORMED,
+    StateFile,
+    default_state_directory,
+    make_private_directory,
+    write_private,
+)
 
 log = logging.getLogger(__name__)
 
 T = TypeVar("T")
 
 _MAX_NAME_LENGTH: Final = 200
-_MALFORMED: Final = (ValueError, LookupError, TypeError, AttributeError, OverflowError, RecursionError)
-"""What parsing raises for damaged JSON, or for JSON of the wrong shape."""
 
 
 class WatchStateStore:
@@ -50,7 +54,7 @@ class WatchStateStore:
         alert twice.
         """
         try:
-            self.directory.mkdir(parents=True, mode=0o700, exist_ok=True)
+            make_private_directory(self.directory)
             lock = os.open(self.directory / "lock", os.O_RDWR | os.O_CREAT, 0o600)
         except OSError as error:
             reason = f"{self.directory}: {_describe_os_error(error)}"
@@ -70,11 +74,10 @@ class WatchStateStore:
     def read(self, name: str, parse: Callable[[Any], T]) -> T | None:
         """Read and parse a JSON file, or return None if it is missing or invalid."""
         path = self.directory / f"{name}.json"
+        document = StateFile(path, object).load()
         try:
-            return parse(json.loads(path.read_bytes()))
-        except FileNotFoundError:
-            return None
-        except (OSError, *_MALFORMED) as error:
+            return None if document is None else parse(document)
+        except MALFORMED as error:
             log.warning("%s cannot be read: %r", path, error)
             return None
 
@@ -82,7 +85,7 @@ class WatchStateStore:
         """Replace a JSON file atomically and return whether that worked. A full disk must not stop the watcher."""
         path = self.directory / f"{name}.json"
         try:
-            write_atomically(path, json.dumps(document).encode())
+            write_private(path, json.dumps(document).encode(), sync=True)
         except OSError as error:
             self._failures[name] = f"{path} cannot be written: {_describe_os_error(error)}"
             return False
@@ -92,7 +95,9 @@ class WatchStateStore:
     def append(self, name: str, rows: Iterable[object]) -> bool:
         """Append rows to a journal and return whether that worked. They survive a crash, but not a power loss."""
         try:
-            with (self.directory / f"{name}.jsonl").open("a", encoding="ascii") as file:
+            with open(
+                self.directory / f"{name}.jsonl", "a", encoding="ascii", opener=partial(os.open, mode=0o600)
+            ) as file:
                 # The line break comes first, so that a row that was cut off does not corrupt the next one.
                 file.write("".join(f"\n{json.dumps(row)}" for row in rows))
         except OSError:
@@ -104,7 +109,7 @@ class WatchStateStore:
         rows: list[T] = []
         with contextlib.suppress(OSError):
             for line in (self.directory / f"{name}.jsonl").read_bytes().splitlines():
-                with contextlib.suppress(*_MALFORMED):
+                with contextlib.suppress(*MALFORMED):
                     rows.append(parse(json.loads(line)))
         return rows
 

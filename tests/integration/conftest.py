@@ -15,7 +15,9 @@ import pytest
 from confluent_kafka import KafkaException, Producer
 from confluent_kafka.admin import AdminClient
 
-from ktui.adapters.changes.audit import default_state_directory
+from ktui.adapters.common.state_directory import (
+    default_state_directory,
+)
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSpec
 from tests.conftest import phase_of

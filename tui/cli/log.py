@@ -11,6 +11,10 @@ from typing import Final
 
 from ktui import __version__
 from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.common.state_directory import (
+    default_state_directory,
+    make_private_directory,
+)
 from ktui.tui.profiles.redaction import redact_config
 
 log = logging.getLogger("ktui")
@@ -59,15 +63,13 @@ def start_log(path: str | None, level: str = "info") -> None:
 
 def default_log_path() -> Path:
     """Return the path of `ktui.log` in the user's state directory."""
-    import platformdirs
-
-    return platformdirs.user_state_path("ktui", appauthor=False) / "ktui.log"
+    return default_state_directory() / "ktui.log"
 
 
 def _default_handler() -> logging.Handler:
     """Create the handler for the default log file, and its directory if necessary."""
     path = default_log_path()
-    path.parent.mkdir(parents=True, exist_ok=True)
+    make_private_directory(path.parent)
     return _file_handler(path)
 
 

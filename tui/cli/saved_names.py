@@ -8,7 +8,11 @@ from contextlib import suppress
 from pathlib import Path
 from typing import TYPE_CHECKING, Final, Literal
 
-import platformdirs
+from ktui.adapters.common.state_directory import (
+    default_state_directory,
+    make_private_directory,
+    write_private,
+)
 
 if TYPE_CHECKING:
     from ktui.adapters.client.connections.config import ConnectionConfig
@@ -34,15 +38,13 @@ def save_names(target: ConnectionConfig, kind: Kind, names: Iterable[str]) -> No
     path, data = _path(target, kind), "\n".join(filter(str.isprintable, names)).encode()
     with suppress(OSError, ImportError):
         if not path.exists():
-            path.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
+            make_private_directory(path.parent)
             for old in sorted(path.parent.iterdir(), key=lambda each: -each.stat().st_mtime)[MAX_FILES - 1 :]:
                 old.unlink()
         elif path.read_bytes() == data:
             path.touch()
             return
-        from ktui.adapters.common.atomic_file import write_atomically  # Most runs have nothing to write.
-
-        write_atomically(path, data, mode=0o600, sync=False)
+        write_private(path, data)
 
 
 def saved_names(target: ConnectionConfig, kind: Kind) -> list[str]:
@@ -58,6 +60,4 @@ def _path(target: ConnectionConfig, kind: Kind) -> Path:
     """Return the file for the cluster as the user names it, because its ID is unknown without a connection."""
     addresses = sorted(map(str, target.bootstrap_servers or target.bootstrap_controllers)) or target.zookeeper
     key = ascii((target.name, addresses, target.via and target.via.suggested_value))
-    return (
-        platformdirs.user_state_path("ktui", appauthor=False) / "names" / f"{crc32(key.encode()):08x}.{kind}"
-    )
+    return default_state_directory() / "names" / f"{crc32(key.encode()):08x}.{kind}"

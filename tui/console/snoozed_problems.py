@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-import json
-import logging
 import time
 from collections.abc import Callable, Mapping
 from dataclasses import replace
@@ -11,12 +9,12 @@ from math import inf, isfinite
 from pathlib import Path
 from typing import Any, Final
 
-from ktui.adapters.changes.audit import default_state_directory
-from ktui.adapters.common.atomic_file import write_atomically
+from ktui.adapters.common.state_directory import (
+    StateFile,
+    default_state_directory,
+)
 from ktui.adapters.problems.model import Problem, Severity
 from ktui.adapters.problems.tracker import NOT_CHECKED, ProblemsSnapshot
-
-log = logging.getLogger(__name__)
 
 SnoozeEntries = dict[str, dict[str, Any]]
 """The snoozes by problem key, each with the problem's severity, the time of the snooze and an optional end time."""
@@ -34,7 +32,7 @@ class SnoozedProblems:
 
     def __init__(self, path: Path | None = None, clock: Callable[[], float] = time.time) -> None:
         self._clock = clock
-        self._path = path
+        self._file = None if path is None else StateFile(path, object)
         """The file that stores the snoozes, or None to keep them only in memory."""
         self._cluster: str | None = None
         self._entries: SnoozeEntries = {}
@@ -108,15 +106,7 @@ class SnoozedProblems:
         """Read the valid snoozes of all clusters from the file, or return an empty mapping if it is missing or
         unreadable.
         """
-        if self._path is None:
-            return {}
-        try:
-            document = json.loads(self._path.read_text(encoding="utf-8"))
-        except FileNotFoundError:
-            return {}
-        except (OSError, ValueError) as error:
-            log.warning("cannot read %s: %s", self._path, error)
-            return {}
+        document = None if self._file is None else self._file.load()
         clusters = document.items() if isinstance(document, dict) else ()
         return {
             name: {key: entry for key, entry in entries.items() if _is_valid_entry(entry)}
@@ -129,17 +119,12 @@ class SnoozedProblems:
 
         If the write fails, the snoozes last until this console exits.
         """
-        if self._path is None or self._cluster is None:
+        if self._file is None or self._cluster is None:
             return
         clusters = dict(self._read())
         others = {key: value for key, value in clusters.get(self._cluster, {}).items() if key not in changed}
         clusters[self._cluster] = others | {key: self._entries[key] for key in changed & self._entries.keys()}
-        text = json.dumps({name: value for name, value in clusters.items() if value})
-        try:
-            self._path.parent.mkdir(parents=True, mode=0o700, exist_ok=True)
-            write_atomically(self._path, text.encode(), sync=False)
-        except OSError as error:
-            log.warning("cannot write %s: %s", self._path, error)
+        self._file.save({name: value for name, value in clusters.items() if value})
 
 
 def _is_valid_entry(entry: object) -> bool:

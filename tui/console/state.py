@@ -9,8 +9,10 @@ from functools import cached_property
 from typing import TYPE_CHECKING
 from uuid import UUID
 
-from ktui.adapters.changes.audit import default_state_directory
 from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.common.state_directory import (
+    default_state_directory,
+)
 from ktui.adapters.connectors.model import ConnectorsSnapshot
 from ktui.adapters.groups.snapshot import GroupsSnapshot
 from ktui.adapters.live.state_publisher import ClusterState

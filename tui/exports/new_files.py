@@ -13,14 +13,13 @@ from ktui.adapters.common.atomic_file import rename_to_new
 from ktui.adapters.common.last_attempt import LastAttempt
 from ktui.adapters.common.partial_files import PartialFile
 from ktui.adapters.common.running_work import RunningWork, track
+from ktui.adapters.common.state_directory import (
+    default_state_directory,
+)
 from ktui.tui.text.sanitise import safe
 
 
 def last_export() -> LastAttempt:
-    from ktui.adapters.changes.audit import (
-        default_state_directory,  # Screens load without the code for changes.
-    )
-
     return LastAttempt(default_state_directory(), "export")
 
 

@@ -5,17 +5,18 @@ from __future__ import annotations
 import logging
 from pathlib import Path
 
-import platformdirs
-
-from ktui.adapters.common.atomic_file import write_atomically
 from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.common.state_directory import (
+    default_state_directory,
+    write_private,
+)
 from ktui.adapters.common.text_files import read_text
 
 log = logging.getLogger(__name__)
 
 
 def _path() -> Path:
-    return platformdirs.user_state_path("ktui", appauthor=False) / "theme"
+    return default_state_directory() / "theme"
 
 
 def read_saved_theme() -> str | None:
@@ -29,8 +30,7 @@ def read_saved_theme() -> str | None:
 def save_theme(name: str) -> bool:
     """Save the theme's name, and return whether that succeeded."""
     try:
-        _path().parent.mkdir(parents=True, mode=0o700, exist_ok=True)
-        write_atomically(_path(), f"{name}\n".encode(), sync=False)
+        write_private(_path(), f"{name}\n".encode())
     except OSError as error:
         log.warning("cannot save the theme: %s", error)
         return False

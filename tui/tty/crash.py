@@ -15,6 +15,10 @@ from pathlib import Path
 from typing import Final
 
 from ktui import __version__
+from ktui.adapters.common.state_directory import (
+    default_state_directory,
+    make_private_directory,
+)
 
 log = logging.getLogger("ktui")
 
@@ -32,7 +36,7 @@ def report_crash(error: BaseException, *, directory: Path | None = None) -> str:
     `directory` defaults to the user's state directory.
     """
     log.error("crashed with an internal error", exc_info=error)
-    path = _write_report(error, directory or _state_directory())
+    path = _write_report(error, directory or default_state_directory())
     report = (
         f"Please attach {path} to a bug report. The file contains no names, addresses or secrets from your "
         "cluster. The log in the same directory has more context, but does include names."
@@ -119,16 +123,9 @@ def _write_report(error: BaseException, directory: Path) -> Path | None:
     """Write the crash report to a new private file and return its path, or None if that fails."""
     path = directory / f"crash-{datetime.now(UTC):%Y%m%dT%H%M%SZ}-{os.getpid()}.txt"
     try:
-        directory.mkdir(parents=True, exist_ok=True)
+        make_private_directory(directory)
         path.touch(mode=0o600, exist_ok=False)
         path.write_text(format_crash_report(error), encoding="utf-8")
     except OSError:
         return None
     return path
-
-
-def _state_directory() -> Path:
-    """Return the user's state directory for ktui."""
-    import platformdirs
-
-    return platformdirs.user_state_path("ktui", appauthor=False)

@@ -42,10 +42,12 @@ from ktui.adapters.changes.topics.configs import ConfigOwner
 from ktui.adapters.client.producer import Producer
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.types import OffsetRange, TopicDescription, TopicPartition
-from ktui.adapters.common.atomic_file import write_atomically
 from ktui.adapters.common.errors import AdapterError, AuthorizationError, GuardError, RequestError
 from ktui.adapters.common.formats import counted
 from ktui.adapters.common.shell_words import Positional
+from ktui.adapters.common.state_directory import (
+    write_private,
+)
 
 _EXCEEDED_LIMITS: Final[Mapping[int, str]] = {
     ErrorCode.MESSAGE_TOO_LARGE: "max.message.bytes",
@@ -240,7 +242,7 @@ class RestoreRun:
         text = format_offsets_csv({group: offsets})
         path = self._change.state_folder / f"restored-offsets-{time.time_ns()}.csv"
         try:
-            write_atomically(path, text.encode(), mode=0o600)
+            write_private(path, text.encode(), sync=True)
         except OSError as error:
             return f"Its offsets could not be saved ({error.strerror}). They are: {' '.join(text.split())}"
         words = ("group", "reset", Positional(group), "--from-file", str(path), "--execute")

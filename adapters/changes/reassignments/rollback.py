@@ -11,7 +11,9 @@ from typing import Final
 from ktui.adapters.changes.reassignments.reassignment_file import format_reassignment_file
 from ktui.adapters.client.requests.reassignments import Reassignment
 from ktui.adapters.client.types import TopicPartition
-from ktui.adapters.common.atomic_file import write_atomically
+from ktui.adapters.common.state_directory import (
+    write_private,
+)
 from ktui.adapters.placement.model import Replicas
 
 _DIRECTORY: Final = "rollbacks"
@@ -35,8 +37,7 @@ def new_rollback_path(state_directory: Path) -> Path:
 
 def save_rollback_file(path: Path, assignments: Mapping[TopicPartition, Replicas]) -> None:
     """Save the assignments from before a reassignment. This blocks, and raises OSError on failure."""
-    path.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
-    write_atomically(path, format_reassignment_file(assignments).encode(), mode=0o600)
+    write_private(path, format_reassignment_file(assignments).encode(), sync=True)
 
 
 def rollback_options(throttle: int | None, moves_per_broker: int | None, limit: float) -> tuple[str, ...]:

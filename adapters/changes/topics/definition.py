@@ -18,6 +18,9 @@ from ktui.adapters.changes.topic_spec import CreateTopic
 from ktui.adapters.cluster.topic_ids import topic_id_text
 from ktui.adapters.common.errors import ConfigError, GuardError
 from ktui.adapters.common.json_file import read_json
+from ktui.adapters.common.state_directory import (
+    make_private_directory,
+)
 from ktui.frozen import frozen
 
 _FORMAT: Final = 1
@@ -85,7 +88,7 @@ def save_definition(
         document["backup"] = os.fsencode(definition.backup).decode(errors="replace")
     path = directory / _file_name(definition, saved_at)
     try:
-        directory.mkdir(parents=True, mode=0o700, exist_ok=True)
+        make_private_directory(directory)
         _write_new_file(path, json.dumps(document, indent=2, ensure_ascii=False) + "\n")
     except OSError as error:
         raise GuardError(

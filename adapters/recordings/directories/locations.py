@@ -9,7 +9,10 @@ from pathlib import Path
 from typing import Final
 from urllib.parse import quote
 
-from ktui.adapters.changes.audit import default_state_directory
+from ktui.adapters.common.state_directory import (
+    default_state_directory,
+    write_private,
+)
 from ktui.adapters.recordings.directories.files import list_recordings
 
 _MAX_NAME_BYTES: Final = 255
@@ -40,11 +43,8 @@ def register_directory(name: str, directory: Path) -> None:
 
     Errors are ignored, because a service without a state directory must still be able to record.
     """
-    pointer = _pointer_path(name)
     with suppress(OSError):
-        pointer.parent.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
-        pointer.parent.mkdir(exist_ok=True)
-        pointer.write_bytes(os.fsencode(directory.absolute()))
+        write_private(_pointer_path(name), os.fsencode(directory.absolute()))
 
 
 def locate_recordings(name: str, parent: Path | None = None) -> Path | None:

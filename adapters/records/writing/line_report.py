@@ -11,7 +11,9 @@ from collections.abc import Iterable, Iterator
 from dataclasses import replace
 from pathlib import Path
 
-from ktui.adapters.common.atomic_file import write_atomically
+from ktui.adapters.common.state_directory import (
+    write_private,
+)
 from ktui.frozen import frozen
 
 
@@ -51,7 +53,7 @@ class LineReport:
         text = "".join(f"{line} {states[line]}\n" for line in sorted(states))
         path = directory / f"unwritten-lines-{time.time_ns()}.txt"
         try:
-            write_atomically(path, text.encode(), mode=0o600)
+            write_private(path, text.encode(), sync=True)
         except OSError:
             return self
         return replace(self, file=path)

@@ -7,14 +7,16 @@ sandboxes owns each port, even while its node is down.
 
 from __future__ import annotations
 
-import json
 import random
 import socket
 from pathlib import Path
 from typing import Final
 
-import platformdirs
-
+from ktui.adapters.common.state_directory import (
+    StateFile,
+    default_state_directory,
+    make_private_directory,
+)
 from ktui.adapters.sandbox.errors import SandboxError
 from ktui.adapters.sandbox.nodes.lock_files import locked
 from ktui.adapters.sandbox.spec import HOST
@@ -31,25 +33,23 @@ def claim_ports(data_dir: Path, count: int, *, keeps: bool = False) -> tuple[int
 
     The sandbox's earlier ports are released unless `keeps` is set.
     """
-    registry = Path(platformdirs.user_state_dir("ktui")) / "sandbox" / "ports.json"
-    registry.parent.mkdir(parents=True, exist_ok=True)
-    with locked(registry.with_suffix(".lock")):
+    registry = StateFile(default_state_directory() / "sandbox" / "ports.json", dict[str, list[int]])
+    make_private_directory(registry.path.parent)
+    with locked(registry.path.with_suffix(".lock")):
         claims = _read_claims(registry)
         before = claims.get(str(data_dir), []) if keeps else []
         claims[str(data_dir)] = before
         taken = {port for ports in claims.values() for port in ports}
         chosen = _choose_free_ports(count, taken)
         claims[str(data_dir)] = [*before, *chosen]
-        registry.write_text(json.dumps(claims), encoding="utf-8")
+        if not registry.save(claims):
+            raise SandboxError(f"cannot reserve ports in {registry.path}: {registry.failure}")
     return chosen
 
 
-def _read_claims(registry: Path) -> dict[str, list[int]]:
+def _read_claims(registry: StateFile[dict[str, list[int]]]) -> dict[str, list[int]]:
     """Read the reserved ports by data directory, omitting sandboxes that no longer exist."""
-    try:
-        claims: dict[str, list[int]] = json.loads(registry.read_bytes())
-    except (OSError, ValueError):
-        return {}
+    claims = registry.load() or {}
     return {
         directory: ports for directory, ports in claims.items() if (Path(directory) / STATE_FILE).exists()
     }

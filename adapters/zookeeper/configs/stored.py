@@ -3,18 +3,15 @@
 from __future__ import annotations
 
 import hashlib
-import json
-import logging
 import time
 from pathlib import Path
 from typing import Any, Final
 
-import platformdirs
-
 from ktui.adapters.client.connections.blocking.slots import FileLock
-from ktui.adapters.common.atomic_file import write_atomically
-
-log = logging.getLogger(__name__)
+from ktui.adapters.common.state_directory import (
+    StateFile,
+    default_state_directory,
+)
 
 _FORMAT: Final = 1
 _CLOCK_SKEW_S: Final = 300.0
@@ -27,7 +24,7 @@ def digest(text: str) -> str:
 
 
 def _directory() -> Path:
-    return platformdirs.user_state_path("ktui", appauthor=False) / "zookeeper"
+    return default_state_directory() / "zookeeper"
 
 
 class StoredDocument:
@@ -60,19 +57,9 @@ class StoredDocument:
 
     def load(self) -> dict[str, Any]:
         """Return the object, which is empty if the file is missing, damaged or of a newer format."""
-        try:
-            document = None if self._path is None else json.loads(self._path.read_bytes())
-        except (OSError, ValueError, RecursionError):
-            return {}
+        document = None if self._path is None else StateFile(self._path, object).load()
         return document if isinstance(document, dict) and document.get("format") == _FORMAT else {}
 
     def save(self, **fields: object) -> None:
-        if self._path is None:
-            return
-        try:
-            self._path.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
-            write_atomically(
-                self._path, json.dumps({"format": _FORMAT, **fields}).encode(), mode=0o600, sync=False
-            )
-        except OSError as error:
-            log.debug("cannot save %s: %s", self._path, error)
+        if self._path is not None:
+            StateFile(self._path, object).save({"format": _FORMAT, **fields})

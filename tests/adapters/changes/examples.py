@@ -7,7 +7,6 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from uuid import uuid4
 
-from ktui.adapters.changes.audit import default_state_directory
 from ktui.adapters.changes.change import Change
 from ktui.adapters.changes.dlq.selection import SendBack
 from ktui.adapters.changes.groups.reset_change import ResetOffsets, ResetTarget
@@ -60,6 +59,9 @@ from ktui.adapters.changes.topic_spec import CreateTopic, DeleteTopic
 from ktui.adapters.changes.topics.configs import ConfigOwner
 from ktui.adapters.cluster.model import Mode
 from ktui.adapters.common.secret import Secret
+from ktui.adapters.common.state_directory import (
+    default_state_directory,
+)
 from ktui.adapters.connectors.offsets import parse_offsets
 from ktui.adapters.placement.model import Move, PlacementPlan
 from ktui.adapters.records.writing.new_records import NewRecord

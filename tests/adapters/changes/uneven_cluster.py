@@ -5,11 +5,13 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import Any
 
-from ktui.adapters.changes.audit import default_state_directory
 from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
 from ktui.adapters.changes.waiting import WaitPolicy
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.common.state_directory import (
+    default_state_directory,
+)
 from tests.adapters.changes.audit_lines import audit_lines
 from tests.adapters.changes.reassignments.batched.reassigning_cluster import SIZE, ReassigningCluster
 from tests.tui import builders

@@ -61,7 +61,9 @@ def _run(simulation: _Simulation, state_directory: Path, *, uses_sockets: bool) 
     with pytest.MonkeyPatch.context() as patch:
         patch.setenv("XDG_STATE_HOME", str(state_directory))
         patch.setattr(time, "time", lambda: EPOCH + world.clock_skew_s + time.monotonic())
-        patch.setattr("ktui.adapters.watch.state_store.write_atomically", Path.write_bytes)
+        patch.setattr(
+            "ktui.adapters.watch.state_store.write_private", lambda path, data, sync: path.write_bytes(data)
+        )
         patch.setattr("ktui.adapters.watch.day.SAVE_INTERVAL_S", inf)
         no_exporter = SimpleNamespace(run=lambda: asyncio.Event().wait(), not_known=())
         patch.setattr("ktui.adapters.watch.watcher.MetricsExporter", lambda *_, **__: no_exporter)

@@ -8,8 +8,10 @@ from pathlib import Path
 
 import pytest
 
-from ktui.adapters.changes.audit import default_state_directory
 from ktui.adapters.cluster.events import SourceName, Stamp
+from ktui.adapters.common.state_directory import (
+    default_state_directory,
+)
 from ktui.adapters.timeline.entries import TimelineEntry
 from ktui.adapters.timeline.event_group import EventGroup
 from ktui.adapters.timeline.kinds import EventKind
@@ -17,7 +19,8 @@ from ktui.adapters.timeline.milestones import with_milestones
 from ktui.tui.console.saved import store
 from ktui.tui.console.saved.fingerprint import Fingerprint
 from ktui.tui.console.saved.history import MAX_AGE_S, Gap, join_runs, with_history
-from ktui.tui.console.saved.run_file import MAX_GROUPS, Run, decode_run, encode_run
+from ktui.tui.console.saved.run import MAX_GROUPS, Run
+from ktui.tui.console.saved.run_file import decode_run, encode_run
 from ktui.tui.console.saved.store import RunStore
 from tests.adapters.timeline.scripted_cluster import ScriptedCluster, topic, without
 from tests.support import broker_faults
@@ -262,9 +265,9 @@ def test_console_saves_only_the_newest_events_if_there_are_more_than_the_limit()
 
 def test_saved_event_files_are_pruned_when_their_total_size_exceeds_the_limit(tmp_path, monkeypatch):
     run = run_that_created("a", NOW, NOW + 10)
-    monkeypatch.setattr(store, "MAX_BYTES", 3 * len(encode_run(run)))
     for _ in range(5):
         RunStore(tmp_path, "id").save(run)
+    monkeypatch.setattr(store, "MAX_BYTES", 3 * next(tmp_path.glob("*/*")).stat().st_size)
     assert len(RunStore(tmp_path, "id").load()) == len(list(tmp_path.glob("*/*"))) == 3
 
 
@@ -276,7 +279,8 @@ def test_saved_state_file_in_format_version_1_round_trips_without_loss(tmp_path)
     (group,) = run.groups
     assert (group.head.kind, group.head.broker, group.size) == (EventKind.BROKER_LEFT, 2, 5)
     assert (run.sorts["topics"].sort, list(run.commands)) == (("partitions", True), ["brokers"])
-    assert json.loads(encode_run(run)) == json.loads(FORMAT_1.read_bytes())
+    RunStore(tmp_path / "again", "id").save(run)
+    assert json.loads(next(tmp_path.glob("again/*/*")).read_bytes()) == json.loads(FORMAT_1.read_bytes())
 
 
 async def test_recreated_cluster_with_the_same_id_does_not_inherit_events():

@@ -12,7 +12,7 @@ from ktui.adapters.cluster.events import SourceName, Stamp
 from ktui.adapters.timeline.entries import TimelineEntry
 from ktui.adapters.timeline.event_group import EventGroup, TimelineSnapshot
 from ktui.adapters.timeline.kinds import EventKind
-from ktui.tui.console.saved.run_file import MAX_GROUPS, Run
+from ktui.tui.console.saved.run import MAX_GROUPS, Run
 from ktui.tui.text.formats import age
 
 MAX_AGE_S: Final = 14 * 86_400.0

@@ -11,7 +11,7 @@ from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.timeline.event_group import EMPTY_TIMELINE, EventGroup, TimelineSnapshot
 from ktui.tui.console.saved.fingerprint import Fingerprint
 from ktui.tui.console.saved.history import join_runs, with_history
-from ktui.tui.console.saved.run_file import Run, Sort, SortChoice
+from ktui.tui.console.saved.run import Run, Sort, SortChoice
 from ktui.tui.console.saved.store import RunStore
 
 if TYPE_CHECKING:

@@ -8,10 +8,15 @@ import os
 import shutil
 from contextlib import suppress
 from pathlib import Path
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
-from ktui.adapters.common.atomic_file import write_atomically
-from ktui.tui.console.saved.run_file import Run, decode_run, encode_run
+from ktui.adapters.common.state_directory import (
+    StateFile,
+)
+from ktui.tui.console.saved.run import Run
+
+if TYPE_CHECKING:
+    from ktui.tui.console.saved.run_file import SavedRun
 
 log = logging.getLogger(__name__)
 
@@ -28,11 +33,15 @@ class RunStore:
     def __init__(self, root: Path, cluster_id: str) -> None:
         # The cluster chooses its ID, so the ID cannot be trusted as a file name.
         self._directory = root / hashlib.sha256(cluster_id.encode(errors="replace")).hexdigest()[:16]
-        self._path = self._directory / f"{os.urandom(8).hex()}.json"
-        self._has_failed = False
+        self._file: StateFile[SavedRun] | None = None
 
     def load(self) -> list[Run]:
         """Return the runs that are readable and within the limits, and delete those past the limits."""
+        from ktui.tui.console.saved.run_file import (
+            SavedRun,
+            decode_run,
+        )  # The UI thread never waits for msgspec.
+
         runs, room = [], MAX_BYTES
         for number, (path, size) in enumerate(_newest_first(self._directory)):
             try:
@@ -40,9 +49,10 @@ class RunStore:
                     path.unlink()
                 else:
                     room -= size
-                    runs += [decode_run(path.read_bytes())] if path.suffix == ".json" else []
-            except (OSError, ValueError) as error:
-                log.warning("ignoring the saved console state in %s: %s", path, error)
+                    if path.suffix == ".json" and (saved := StateFile(path, SavedRun).load()):
+                        runs.append(decode_run(saved))
+            except OSError as error:
+                log.warning("cannot delete the saved console state in %s: %s", path, error)
         for directory, _ in _newest_first(self._directory.parent)[MAX_CLUSTERS:]:
             if directory != self._directory:
                 shutil.rmtree(directory, ignore_errors=True)
@@ -50,14 +60,10 @@ class RunStore:
 
     def save(self, run: Run) -> None:
         """Write the current run's file, or log once why that is impossible."""
-        try:
-            self._directory.parent.mkdir(parents=True, mode=0o700, exist_ok=True)
-            self._directory.mkdir(mode=0o700, exist_ok=True)
-            write_atomically(self._path, encode_run(run), mode=0o600, sync=False)
-        except OSError as error:
-            if not self._has_failed:
-                log.warning("cannot save the console state in %s: %s", self._directory, error)
-            self._has_failed = True
+        from ktui.tui.console.saved.run_file import SavedRun, encode_run
+
+        self._file = self._file or StateFile(self._directory / f"{os.urandom(8).hex()}.json", SavedRun)
+        self._file.save(encode_run(run))
 
 
 def _newest_first(directory: Path) -> list[tuple[Path, int]]:

@@ -6,6 +6,9 @@ import asyncio
 import contextlib
 from typing import Final
 
+from ktui.adapters.common.state_directory import (
+    default_state_directory,
+)
 from ktui.tui.actions.commands import BY_NAME, how_to_run
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.text.sanitise import safe
@@ -78,7 +81,6 @@ class BalanceBanner(LinesPanel):
 
 def _has_journal(cluster_id: str) -> bool:
     """Return whether a balance of this cluster is saved. The imports are kept off the UI thread."""
-    from ktui.adapters.changes.audit import default_state_directory
     from ktui.adapters.changes.reassignments.batched.journal import journal_path
 
     return journal_path(default_state_directory(), cluster_id).exists()

@@ -26,6 +26,9 @@ from ktui.adapters.common.concurrency import shielded
 from ktui.adapters.common.errors import ConfigError, NothingToDoError, RequestError
 from ktui.adapters.common.file_lock import try_lock
 from ktui.adapters.common.request_errors import PreconditionError
+from ktui.adapters.common.state_directory import (
+    make_private_directory,
+)
 
 _LOCK_SUFFIX: Final = ".lock"
 _STOP_SUFFIX: Final = ".stop"
@@ -124,7 +127,7 @@ async def open_journal(journal: MoveJournal) -> AsyncIterator[JournalFile]:
     """
     with contextlib.ExitStack() as stack:
         with _writing(journal.path):
-            journal.path.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
+            make_private_directory(journal.path.parent)
             # The lock file is never deleted, because two processes could then lock different files.
             lock = stack.enter_context(journal.path.with_suffix(_LOCK_SUFFIX).open("w"))
             if not try_lock(lock.fileno()):

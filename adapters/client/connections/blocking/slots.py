@@ -20,6 +20,10 @@ from typing import Final, NamedTuple
 
 from ktui.adapters.common.exit_hooks import before_exit
 from ktui.adapters.common.file_lock import lock_now
+from ktui.adapters.common.state_directory import (
+    default_state_directory,
+    make_private_directory,
+)
 
 DRAIN_S: Final = 2.0
 """How long exiting waits for a response. Exiting without it leaves the slot occupied."""
@@ -57,7 +61,7 @@ class FileLock:
             self._in_process.release()
             return False
         try:
-            self._path.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
+            make_private_directory(self._path.parent)
             self.descriptor = os.open(self._path, os.O_RDWR | os.O_CREAT, 0o600)
             lock_now(self.descriptor)
         except BlockingIOError:
@@ -161,10 +165,8 @@ class ClusterSlots:
     """The per-broker slots for unanswered requests of one cluster."""
 
     def __init__(self, cluster_id: str | None) -> None:
-        import platformdirs  # not needed for KRaft clusters, and slow to import
-
         name = hashlib.sha256((cluster_id or "").encode()).hexdigest()[:32]  # a server chooses the id
-        self._directory = platformdirs.user_state_path("ktui", appauthor=False) / "unanswered" / name
+        self._directory = default_state_directory() / "unanswered" / name
         self._slots = _SLOTS.setdefault(self._directory, {})
 
     def for_broker(self, broker: int | None) -> Slot:
