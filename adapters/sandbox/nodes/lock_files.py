@@ -4,7 +4,9 @@ from __future__ import annotations
 
 import contextlib
 import fcntl
+import os
 from collections.abc import Callable, Iterator
+from functools import partial
 from pathlib import Path
 
 from ktui.adapters.common.file_lock import try_lock
@@ -13,7 +15,7 @@ from ktui.adapters.common.file_lock import try_lock
 @contextlib.contextmanager
 def locked(path: Path, *, on_wait: Callable[[], None] | None = None) -> Iterator[None]:
     """Hold an exclusive lock on `path`. If another process holds it, call `on_wait` once and wait."""
-    with path.open("a", encoding="utf-8") as file:
+    with open(path, "ab", opener=partial(os.open, mode=0o600)) as file:
         if not try_lock(file.fileno()):
             if on_wait:
                 on_wait()

@@ -37,10 +37,8 @@ class RunStore:
 
     def load(self) -> list[Run]:
         """Return the runs that are readable and within the limits, and delete those past the limits."""
-        from ktui.tui.console.saved.run_file import (
-            SavedRun,
-            decode_run,
-        )  # The UI thread never waits for msgspec.
+        # Imported here, so that the UI thread never waits for msgspec.
+        from ktui.tui.console.saved.run_file import SavedRun, decode_run
 
         runs, room = [], MAX_BYTES
         for number, (path, size) in enumerate(_newest_first(self._directory)):
