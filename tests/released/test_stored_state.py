@@ -16,7 +16,7 @@ from ktui.adapters.changes.topics.definition import load_definition
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.addresses import parse_addresses
 from ktui.adapters.common.state_directory import default_state_directory
-from ktui.adapters.problems.model import Problem, ProblemKind, Severity
+from ktui.adapters.problems.model import Problem, ProblemKind, ProblemSubject, Severity
 from ktui.adapters.problems.tracker import ProblemsSnapshot
 from ktui.adapters.watch.day import read_health_history
 from ktui.adapters.watch.state_store import WatchStateStore
@@ -52,7 +52,7 @@ def test_console_run_is_saved_again_with_the_same_keys_and_values(state):
 
 def test_snooze_still_hides_its_problem():
     snoozed = SnoozedProblems(default_snooze_path())
-    problem = Problem(ProblemKind.BROKER_MISSING, "2", Severity.RED)
+    problem = Problem(ProblemKind.BROKER_MISSING, ProblemSubject(broker=2), Severity.RED)
     assert snoozed.apply_to(ProblemsSnapshot((problem,)), CLUSTER_ID).problems[0].is_put_off
 
 
