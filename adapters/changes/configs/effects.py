@@ -40,24 +40,28 @@ class TopicEffect:
     transitions: tuple[Transition, ...]
 
 
-def inherited_changes(state: ConfigState) -> Values:
-    """Return the new values of a broker change under the names of the topic configs that inherit them."""
+def inherited_changes(state: ConfigState, broker: int | None = None) -> Values:
+    """Return the new values of a broker change under the names of the topic configs that inherit them.
+
+    With `broker`, a deleted cluster-wide default reverts to that broker's own fallback.
+    """
     if state.owner.kind is not ConfigResourceType.BROKER:
         return {}
-    values = state.new_values
+    values = {**state.new_values, **({} if broker is None else state.fallbacks.get(broker, {}))}
     return {key: values[parents[0]] for key, parents in PARENTS.items() if parents[0] in values}
 
 
 def default_transitions(state: ConfigState) -> dict[int, Transition]:
     """Return how a broker change affects a topic without overrides, on each broker that could be read."""
-    changes = inherited_changes(state)
     transitions = {}
     for broker, configs in state.brokers.items():
         if configs is not None:
             defaults = topic_defaults(configs)
             own = {key for key, config in defaults.items() if config.source is ConfigSource.BROKER}
             kept = own if state.owner.name == ALL_BROKERS else set()
-            transitions[broker] = Transition(_values(defaults), _without(changes, kept))
+            transitions[broker] = Transition(
+                _values(defaults), _without(inherited_changes(state, broker), kept)
+            )
     return transitions
 
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.inherited_configs import read_inherited
@@ -11,7 +11,7 @@ from ktui.adapters.changes.optional_reads import best_effort, unknown_to_none
 from ktui.adapters.changes.topic_checks import require_topic
 from ktui.adapters.changes.topics.config_risks import config_warnings
 from ktui.adapters.changes.topics.configs import ALL_BROKERS, ConfigOwner, read_configs
-from ktui.adapters.client.requests.config_values import ConfigResourceType, ConfigValue
+from ktui.adapters.client.requests.config_values import ConfigResourceType, ConfigSource, ConfigValue
 from ktui.adapters.client.requests.topic_defaults import PARENTS
 from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.common.concurrency import gather_all
@@ -32,9 +32,14 @@ class ConfigState:
     """The known values that the deleted keys revert to."""
     sets: Mapping[str, str]
     reverts: Mapping[str, str | None]
-    """The new value of each deleted override, as one broker reports it, or None if it is unknown."""
+    """The new value of each deleted override, as one broker reports it, or None if it is unknown.
+
+    For a cluster-wide default, it is also None if the brokers have different `fallbacks`.
+    """
     brokers: Mapping[int, Configs | None]
     """The configs of the active brokers whose own values matter, with None for those that cannot be read."""
+    fallbacks: Mapping[int, Mapping[str, str | None]]
+    """The values that each readable broker reverts to without the deleted cluster-wide defaults."""
 
     @property
     def new_values(self) -> Mapping[str, str | None]:
@@ -65,13 +70,21 @@ async def read_config_state(
     inherited = await read_inherited(context, owner, (known[key] for key in reverted if key in known))
     removed = removed_keys(owner, deletes, known)
     brokers: Mapping[int, Configs | None] = {}
-    if owner == ConfigOwner.all_brokers() or (topic and _may_revert_to_a_risk(removed, known)):
-        brokers = await _read_each_broker(context)
+    fallbacks = {}
+    reverts = {key: inherited[key].value if key in inherited else None for key in removed}
+    if owner == ConfigOwner.all_brokers():
+        brokers = await _read_each_broker(context, with_documentation=bool(removed))
+        fallbacks = {
+            one: await _read_fallbacks(context, configs, removed)
+            for one, configs in brokers.items()
+            if configs
+        }
+        reverts = {key: _common_value(key, fallbacks.values()) for key in removed}
+    elif topic and _may_revert_to_a_risk(removed, known):
+        brokers = await _read_each_broker(context, with_documentation=False)
     elif owner.kind is ConfigResourceType.BROKER:
         brokers = {int(owner.name): current or None}
-    fallbacks = inherited or await _read_fallbacks(context, owner, deletes)
-    reverts = {key: fallbacks[key].value if key in fallbacks else None for key in removed}
-    return ConfigState(owner, topic, current, inherited, sets, reverts, brokers)
+    return ConfigState(owner, topic, current, inherited, sets, reverts, brokers, fallbacks)
 
 
 def removed_keys(owner: ConfigOwner, deletes: Sequence[str], current: Configs) -> list[str]:
@@ -85,19 +98,28 @@ def _may_revert_to_a_risk(removed: Sequence[str], current: Configs) -> bool:
     return bool(config_warnings(values, dict.fromkeys(key for key in removed if key in PARENTS)))
 
 
-async def _read_each_broker(context: PlanContext) -> dict[int, Configs | None]:
+async def _read_each_broker(context: PlanContext, *, with_documentation: bool) -> dict[int, Configs | None]:
     ids = sorted(context.identity.brokers)
-    reads = (_read_current(context.admin, ConfigOwner.broker(one), with_documentation=False) for one in ids)
+    reads = (
+        _read_current(context.admin, ConfigOwner.broker(one), with_documentation=with_documentation)
+        for one in ids
+    )
     return {one: configs or None for one, configs in zip(ids, await gather_all(reads), strict=True)}
 
 
-async def _read_fallbacks(context: PlanContext, owner: ConfigOwner, deletes: Sequence[str]) -> Configs:
-    """Return what one broker reverts to without the deleted cluster-wide defaults. Other brokers may differ."""
-    if owner != ConfigOwner.all_brokers() or not (deletes and context.identity.brokers):
-        return {}
-    broker = ConfigOwner.broker(min(context.identity.brokers))
-    known = await _read_current(context.admin, broker, with_documentation=True) or {}
-    return await read_inherited(context, owner, (known[key] for key in deletes if key in known))
+async def _read_fallbacks(
+    context: PlanContext, configs: Configs, deletes: Sequence[str]
+) -> dict[str, str | None]:
+    """Return what a broker reverts to without the deleted cluster-wide defaults, unless it overrides them."""
+    keys = [key for key in deletes if key not in configs or configs[key].source is not ConfigSource.BROKER]
+    listed = (configs[key] for key in keys if key in configs)
+    found = await read_inherited(context, ConfigOwner.all_brokers(), listed)
+    return {key: found[key].value if key in found else None for key in keys}
+
+
+def _common_value(key: str, fallbacks: Iterable[Mapping[str, str | None]]) -> str | None:
+    values = {one[key] for one in fallbacks if key in one}
+    return values.pop() if len(values) == 1 else None
 
 
 async def _read_current(

@@ -338,3 +338,16 @@ async def test_unknown_name_passes_if_it_is_deleted_or_no_list_is_readable(clust
     assert await harms(ALL, deletes=("retention.ms",)) == ""
     cluster.silent_configs = {1, 2, 3}
     assert await harms(ALL, {"plugin.rate": "5"}) == ""
+
+
+@pytest.mark.parametrize("has_override", [True, False])
+@pytest.mark.parametrize(("fallback", "is_harm"), [(3, True), (30, False)])
+async def test_deleted_broker_default_is_measured_against_the_fallback_of_every_broker(
+    cluster, harms, has_override, fallback, is_harm
+):
+    cluster.dynamic[""]["log.retention.ms"] = days(8)
+    (cluster.dynamic["1"] if has_override else cluster.static[1])["log.retention.ms"] = "-1"
+    cluster.static[2]["log.retention.ms"] = days(20)
+    cluster.static[3]["log.retention.ms"] = days(fallback)
+    text = await harms(ALL, deletes=("log.retention.ms",))
+    assert "deletes 10 records" in text if is_harm else text == ""

@@ -95,4 +95,8 @@ async def test_index_of_tiered_storage_is_named_if_it_would_lose_records(
 async def test_fallback_of_a_deleted_default_is_read_with_its_synonyms(admin, operator_of) -> None:
     await operator_of().plan(AlterConfig(ALL, deletes=(MIN_ISR,)))
     reads = (sent for api, sent in admin.link.sent if api is ApiKey.DESCRIBE_CONFIGS)
-    assert [sent.resources[0].resource_name for sent in reads if sent.include_documentation] == ["1"]
+    assert [sent.resources[0].resource_name for sent in reads if sent.include_documentation] == [
+        "1",
+        "2",
+        "3",
+    ]
