@@ -28,6 +28,9 @@ _INHERITED: Final = {
 _BROKER_DEFAULTS: Final = {
     **dict(_INHERITED.values()),
     "max.connections": "2147483647",
+    "max.connections.per.ip": "2147483647",
+    "max.connection.creation.rate": "2147483647",
+    "advertised.listeners": "INTERNAL://a:9092,EXTERNAL://a:9093",
     "listeners": "INTERNAL://:9092,EXTERNAL://:9093",
     "ssl.keystore.location": "/etc/kafka/keystore",
 }

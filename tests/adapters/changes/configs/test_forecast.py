@@ -6,7 +6,7 @@ import time
 
 import pytest
 
-from ktui.adapters.changes.configs import retention
+from ktui.adapters.changes.configs import forecast, retention
 from ktui.adapters.changes.executor import ChangeExecutor
 from ktui.adapters.changes.guard import GuardName
 from ktui.adapters.changes.harms import HarmKind
@@ -15,9 +15,10 @@ from ktui.adapters.changes.operations.alter_config import AlterConfig
 from ktui.adapters.changes.operations.alter_configs import build_config_change
 from ktui.adapters.changes.outdated_plans import as_reviewed
 from ktui.adapters.changes.topics.configs import ConfigOwner
+from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.model import MIN_ISR
-from ktui.adapters.common.errors import GuardError
+from ktui.adapters.common.errors import GuardError, NoResponseError
 from tests.support.clusters.config_cluster import DAY_MS, ConfigCluster
 
 ORDERS = ConfigOwner.topic("orders")
@@ -275,6 +276,15 @@ async def test_unclean_elections_harm_only_offline_partitions(cluster, harms, ow
         (ORDERS, "max.message.bytes", "10", "1000", HarmKind.STOP_WRITES),
         (ALL, "message.max.bytes", "10", "1000", HarmKind.STOP_WRITES),
         (ALL, "max.connections", "0", "5000", HarmKind.CUT_OFF_CLIENTS),
+        (ALL, "max.connections.per.ip", "0", "5000", HarmKind.CUT_OFF_CLIENTS),
+        (ALL, "max.connection.creation.rate", "0", "50", HarmKind.CUT_OFF_CLIENTS),
+        (
+            ConfigOwner.broker(1),
+            "advertised.listeners",
+            "internal://a:1",
+            "internal://b:1,external://b:2",
+            HarmKind.CUT_OFF_CLIENTS,
+        ),
         (ALL, "listener.name.external.max.connections", "0", "5000", HarmKind.CUT_OFF_CLIENTS),
         (
             ConfigOwner.broker(1),
@@ -351,3 +361,62 @@ async def test_deleted_broker_default_is_measured_against_the_fallback_of_every_
     cluster.static[3]["log.retention.ms"] = days(fallback)
     text = await harms(ALL, deletes=("log.retention.ms",))
     assert "deletes 10 records" in text if is_harm else text == ""
+
+
+@pytest.mark.parametrize(("limit", "is_harm"), [("7", True), ("60000", False)])
+async def test_default_under_a_minute_is_a_harm_even_if_only_new_topics_inherit_it(
+    cluster, harms, limit, is_harm
+):
+    cluster.configs["orders"] = {"retention.ms": days(7)}
+    assert ("every new topic" in await harms(ALL, {"log.retention.ms": limit})) is is_harm
+
+
+async def test_unreadable_topics_make_only_a_lower_default_a_harm(cluster, harms, monkeypatch):
+    respond = cluster.respond
+
+    async def without_topic_list(broker, api, request, timeout_s):
+        if api == ApiKey.METADATA and request.topics is None:
+            raise NoResponseError("no response")
+        return await respond(broker, api, request, timeout_s)
+
+    monkeypatch.setattr(cluster, "respond", without_topic_list)
+    assert "could not be read" in await harms(ALL, {"log.retention.ms": days(6)})
+    assert await harms(ALL, {"log.retention.ms": days(8)}) == ""
+
+
+@pytest.mark.parametrize(("ages", "is_harm"), [((0,), True), ((), False)])
+async def test_unknown_fallback_of_a_deleted_default_harms_only_topics_with_records(
+    cluster, harms, ages, is_harm
+):
+    fill(cluster, "orders", *ages)
+    cluster.dynamic[""]["log.retention.ms"] = days(30)
+    cluster.silent_configs = {1, 2, 3}
+    assert ("may permanently delete" in await harms(ALL, deletes=("log.retention.ms",))) is is_harm
+
+
+@pytest.mark.parametrize(
+    ("ages", "sets"),
+    [
+        ((), {"log.retention.ms": "7"}),
+        ((0,), {"log.cleanup.policy": "compact"}),
+        ((0,), {"log.retention.bytes": "1000000"}),
+        ((0,), {MIN_ISR: "2"}),
+        ((0,), {"message.max.bytes": "10"}),
+    ],
+)
+@pytest.mark.parametrize("name", ["payments", "unprotected"])
+async def test_protected_topic_refuses_every_kind_of_inherited_harm(cluster, executor, name, ages, sets):
+    fill(cluster, name, *ages)
+    cluster.isr[name] = (1,)
+    cluster.may_read_sizes = False
+    plan = await executor.plan(AlterConfig(ALL, sets))
+    assert plan.harms
+    assert [refusal.guard for refusal in plan.refusals] == [GuardName.PROTECTED] * (name == "payments")
+
+
+@pytest.mark.parametrize("is_strict", [True, False])
+async def test_min_isr_above_the_replica_count_is_a_harm_only_where_kafka_does_not_cap_it(
+    harms, monkeypatch, is_strict
+):
+    monkeypatch.setattr(forecast, "has_strict_min_isr", lambda release: is_strict)
+    assert ("orders-0 will reject" in await harms(ORDERS, {MIN_ISR: "4"})) is is_strict
