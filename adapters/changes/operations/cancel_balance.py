@@ -3,10 +3,14 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Mapping
+from functools import partial
 
+from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import Change, DocumentedChange, PermissionRequirement
 from ktui.adapters.changes.evidence import ChangeEvidence
+from ktui.adapters.changes.harms import Harm, HarmCheck
 from ktui.adapters.changes.operation import ApplyContext, PlanContext
+from ktui.adapters.changes.optional_reads import best_effort, unknown_to_none
 from ktui.adapters.changes.plan import ChangePlan, PlanDraft
 from ktui.adapters.changes.reassignments.balance_operation import (
     BALANCE_PERMISSIONS,
@@ -17,6 +21,9 @@ from ktui.adapters.changes.reassignments.balance_operation import (
 )
 from ktui.adapters.changes.reassignments.batched.abandon import abandon_moves
 from ktui.adapters.changes.reassignments.batched.journal import MoveJournal
+from ktui.adapters.changes.reassignments.move_harms import stopped_write_harms
+from ktui.adapters.changes.reassignments.progress import fetch_reassignments
+from ktui.adapters.cluster.min_isr import has_strict_min_isr
 from ktui.adapters.common.formats import counted
 from ktui.adapters.placement.model import Move
 from ktui.frozen import frozen
@@ -59,6 +66,9 @@ class CancelBalanceOperation(BalanceOperation[CancelBalance]):
     def not_done_text(self, change: CancelBalance) -> str:
         return "the balance was not cancelled"
 
+    def harm_name(self, change: CancelBalance) -> str:
+        return "cancel balance"
+
     def command_args(self, change: CancelBalance) -> tuple[str, ...]:
         return ("partition", "balance", "--cancel")
 
@@ -66,6 +76,7 @@ class CancelBalanceOperation(BalanceOperation[CancelBalance]):
         journal = change.journal or await require_journal(context)
         running = counted(len(journal.in_flight), "move")
         pending = len(journal.remaining) - len(journal.in_flight)
+        measure = partial(_measure_harms, context, journal)
         return PlanDraft(
             CancelBalance(journal),
             request=f"AlterPartitionReassignments: cancel {running}",
@@ -74,6 +85,7 @@ class CancelBalanceOperation(BalanceOperation[CancelBalance]):
                 f"Cancels {running} in progress, drops {pending:,} not yet started, and removes the throttle.",
                 f"Keeps {counted(len(journal.done), 'finished move')}.",
             ),
+            harm_checks=(HarmCheck(await measure(context.admin), measure),),
         )
 
     def parameters(self, plan: ChangePlan, change: CancelBalance) -> Mapping[str, object]:
@@ -83,3 +95,19 @@ class CancelBalanceOperation(BalanceOperation[CancelBalance]):
     async def apply(self, context: ApplyContext, plan: ChangePlan, change: CancelBalance) -> ChangeEvidence:
         assert change.journal is not None
         return await abandon_moves(context, change.journal)
+
+
+async def _measure_harms(context: PlanContext, journal: MoveJournal, admin: AdminClient) -> tuple[Harm, ...]:
+    """Return the harms of cancelling the moves that are running now. The journal may be behind the cluster."""
+    running = unknown_to_none(await best_effort(fetch_reassignments(admin, context.target.timeout_s))) or {}
+    own = {move.partition: running[move.partition] for move in journal.remaining if move.partition in running}
+    if not own:
+        return ()
+    topics = (
+        unknown_to_none(await best_effort(admin.describe_topics(sorted({name for name, _ in own})))) or {}
+    )
+    rows = {(name, row.index): row for name, topic in topics.items() for row in topic.partitions}
+    moves = {key: move for key, move in own.items() if key in rows}
+    return await stopped_write_harms(
+        admin, rows, moves, is_strict=has_strict_min_isr(context.identity.release)
+    )

@@ -16,7 +16,7 @@ from ktui.adapters.changes.change import (
     SubjectKind,
 )
 from ktui.adapters.changes.evidence import ChangeEvidence
-from ktui.adapters.changes.harms import Harm, HarmCheck, HarmKind
+from ktui.adapters.changes.harms import Harm, HarmCheck
 from ktui.adapters.changes.operation import SERVER_TIMEOUT_FRACTION, ApplyContext, Operation, PlanContext
 from ktui.adapters.changes.operations.elect_leaders import (
     PARTITIONS,
@@ -32,8 +32,12 @@ from ktui.adapters.changes.reassignments.batched.unclean_cancellation import (
     check_cancellation,
 )
 from ktui.adapters.changes.reassignments.batched.verdicts import name_partitions
-from ktui.adapters.changes.reassignments.fewer_replicas import read_min_isrs
-from ktui.adapters.changes.reassignments.move_harms import topics_harm_name
+from ktui.adapters.changes.reassignments.move_harms import (
+    original_replicas,
+    stopped_write_harms,
+    topics_harm_name,
+    weakened_partitions,
+)
 from ktui.adapters.changes.reassignments.move_throttle import involved_brokers
 from ktui.adapters.changes.reassignments.progress import fetch_reassignments
 from ktui.adapters.changes.reassignments.throttle import (
@@ -144,7 +148,7 @@ class CancelReassignmentOperation(Operation[CancelReassignment]):
             else ()
         )
         find_harms = partial(
-            _stopped_writes, moves=moves, is_strict=has_strict_min_isr(context.identity.release)
+            stopped_write_harms, moves=moves, is_strict=has_strict_min_isr(context.identity.release)
         )
 
         async def measure(admin: AdminClient) -> tuple[Harm, ...]:
@@ -173,7 +177,7 @@ class CancelReassignmentOperation(Operation[CancelReassignment]):
 
     def preconditions(self, change: CancelReassignment) -> Preconditions:
         check = partial(check_cancellation, is_overridden=change.allows_unclean)
-        yield safeguard("in-sync replicas", lambda admin: check(admin, _originals(change.moves)))
+        yield safeguard("in-sync replicas", lambda admin: check(admin, original_replicas(change.moves)))
 
     def parameters(self, plan: ChangePlan, change: CancelReassignment) -> Mapping[str, object]:
         return {"partitions": {topic: list(indexes) for topic, indexes in change.partitions.items()}}
@@ -287,56 +291,10 @@ async def _still_reassigning(
     return UNKNOWN if running is UNKNOWN else requested & running.keys()
 
 
-def _originals(moves: Mapping[TopicPartition, Reassignment]) -> dict[TopicPartition, set[int]]:
-    return {key: set(move.replicas) - set(move.adding) for key, move in moves.items()}
-
-
-def _weakened(
-    moves: Mapping[TopicPartition, Reassignment], partitions: Mapping[TopicPartition, Partition]
-) -> list[TopicPartition]:
-    """Return the partitions whose new replicas are in sync and stand in for an original one that is not."""
-    return [
-        key
-        for key, original in _originals(moves).items()
-        if (isr := set(partitions[key].isr)) - original and original - isr
-    ]
-
-
-async def _stopped_writes(
-    admin: AdminClient,
-    partitions: Mapping[TopicPartition, Partition],
-    moves: Mapping[TopicPartition, Reassignment],
-    *,
-    is_strict: bool,
-) -> tuple[Harm, ...]:
-    """Return a harm if partitions that accept writes with acks=all would fall under min ISR.
-
-    `check_cancellation` covers those that would keep no in-sync replica.
-    """
-    weakened, originals = _weakened(moves, partitions), _originals(moves)
-    min_isrs = await read_min_isrs(admin, {topic for topic, _ in weakened})
-
-    def stops(key: TopicPartition) -> bool:
-        row, min_isr = partitions[key], min_isrs[key[0]]
-        needed_now = min_isr if is_strict else min(min_isr, len(row.replicas))
-        needed_after = min_isr if is_strict else min(min_isr, len(originals[key]))
-        return (
-            len(row.isr) >= needed_now and 0 < len(set(row.isr).intersection(originals[key])) < needed_after
-        )
-
-    if not (stopped := [key for key in weakened if key[0] in min_isrs and stops(key)]):
-        return ()
-    text = (
-        f"Cancelling removes an in-sync replica of {name_partitions(stopped)} and leaves fewer than "
-        "min.insync.replicas. Writes with acks=all will fail until an original replica is back in sync."
-    )
-    return (Harm(HarmKind.STOP_WRITES, text),)
-
-
 def _isr_warnings(
     moves: Mapping[TopicPartition, Reassignment], partitions: Mapping[TopicPartition, Partition]
 ) -> Iterator[str]:
-    if weakened := _weakened(moves, partitions):
+    if weakened := weakened_partitions(moves, partitions):
         yield (
             f"Cancelling removes an in-sync replica of {name_partitions(weakened)} while an original one is out of "
             "sync. Writes with acks=all fail if the ISR falls below min.insync.replicas."

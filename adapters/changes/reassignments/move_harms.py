@@ -1,4 +1,4 @@
-"""The harms of starting a reassignment: copying much data without a throttle, and electing an empty replica."""
+"""The harms of reassignments: a large unthrottled copy, an empty leader, and a cancellation that stops writes."""
 
 from __future__ import annotations
 
@@ -13,9 +13,12 @@ from ktui.adapters.changes.optional_reads import best_effort, unknown_to_none
 from ktui.adapters.changes.reassignments.batched.verdicts import name_partitions
 from ktui.adapters.changes.reassignments.broker_rates import ExistingRates
 from ktui.adapters.changes.reassignments.copy_size import Placement, copying_moves, partition_size
+from ktui.adapters.changes.reassignments.fewer_replicas import read_min_isrs
 from ktui.adapters.changes.topics.configs import read_topic_values
 from ktui.adapters.client.requests.log_dirs import LogDirs
+from ktui.adapters.client.requests.reassignments import Reassignment
 from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.cluster.partitions import Partition
 from ktui.adapters.common.formats import format_size
 
 _MAX_UNTHROTTLED_BYTES: Final = 10 << 30
@@ -96,3 +99,49 @@ async def read_offline(admin: AdminClient, moves: Placement) -> list[TopicPartit
     reading = admin.describe_topics(sorted({topic for topic, _ in moves}))
     topics = unknown_to_none(await best_effort(reading)) or {}
     return [(name, index) for name, topic in topics.items() for index in topic.leaderless]
+
+
+def original_replicas(moves: Mapping[TopicPartition, Reassignment]) -> dict[TopicPartition, set[int]]:
+    return {key: set(move.replicas) - set(move.adding) for key, move in moves.items()}
+
+
+def weakened_partitions(
+    moves: Mapping[TopicPartition, Reassignment], partitions: Mapping[TopicPartition, Partition]
+) -> list[TopicPartition]:
+    """Return the partitions whose new replicas are in sync and stand in for an original one that is not."""
+    return [
+        key
+        for key, original in original_replicas(moves).items()
+        if (isr := set(partitions[key].isr)) - original and original - isr
+    ]
+
+
+async def stopped_write_harms(
+    admin: AdminClient,
+    partitions: Mapping[TopicPartition, Partition],
+    moves: Mapping[TopicPartition, Reassignment],
+    *,
+    is_strict: bool,
+) -> tuple[Harm, ...]:
+    """Return a harm if partitions that accept writes with acks=all would fall under min ISR.
+
+    `unclean_cancellation.py` covers those that would keep no in-sync replica.
+    """
+    weakened, originals = weakened_partitions(moves, partitions), original_replicas(moves)
+    min_isrs = await read_min_isrs(admin, {topic for topic, _ in weakened})
+
+    def stops(key: TopicPartition) -> bool:
+        row, min_isr = partitions[key], min_isrs[key[0]]
+        needed_now = min_isr if is_strict else min(min_isr, len(row.replicas))
+        needed_after = min_isr if is_strict else min(min_isr, len(originals[key]))
+        return (
+            len(row.isr) >= needed_now and 0 < len(set(row.isr).intersection(originals[key])) < needed_after
+        )
+
+    if not (stopped := [key for key in weakened if key[0] in min_isrs and stops(key)]):
+        return ()
+    text = (
+        f"Cancelling removes an in-sync replica of {name_partitions(stopped)} and leaves fewer than "
+        "min.insync.replicas. Writes with acks=all will fail until an original replica is back in sync."
+    )
+    return (Harm(HarmKind.STOP_WRITES, text),)

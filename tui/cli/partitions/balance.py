@@ -19,7 +19,7 @@ from ktui.adapters.changes.plan import ChangePlan
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import NothingToDoError
 from ktui.adapters.live.oneshot import open_cluster, require_topics
-from ktui.tui.cli.changes.change_command import is_given, parse_field_values
+from ktui.tui.cli.changes.change_command import CONFIRMED, is_given, parse_field_values
 from ktui.tui.cli.changes.run_change import obtain_confirmation, print_plan_notes, report_outcome
 from ktui.tui.cli.exits import ExitCode, print_error, print_note, run_command
 from ktui.tui.cli.partitions.balance_output import plan_document, print_plan, save_plan
@@ -37,7 +37,9 @@ def handle_balance(target: ConnectionConfig, given: dict[str, Any]) -> NoReturn:
     values = parse_field_values(operation, given)
     if given["cancel"]:
         _reject_options(given, "--cancel", {**_PLANNING_OPTIONS, **_PACE_OPTIONS, "resume": "--resume"})
-        run_command(lambda: end_balance(target, CancelBalance(), as_json=as_json))
+        run_command(lambda: end_balance(target, CancelBalance(), as_json=as_json, confirmed=given[CONFIRMED]))
+    if given[CONFIRMED] is not None:
+        raise click.UsageError("--confirm requires --cancel.")
     if given["resume"]:
         _reject_options(given, "--resume", _PLANNING_OPTIONS)
         run_command(
@@ -89,7 +91,11 @@ async def balance(
 
 
 async def end_balance(
-    target: ConnectionConfig, change: ResumeBalance | CancelBalance, *, as_json: bool
+    target: ConnectionConfig,
+    change: ResumeBalance | CancelBalance,
+    *,
+    as_json: bool,
+    confirmed: str | None = None,
 ) -> int:
     """Resume or cancel the cluster's unfinished balance."""
     async with open_cluster(target, for_change=True, with_timeline=False) as cluster:
@@ -105,7 +111,7 @@ async def end_balance(
         if target.is_dry_run:
             print_plan_notes(cluster.operator, plan, then="")
             return ExitCode.DONE
-        return await execute_run(cluster.operator, plan, as_json=as_json)
+        return await execute_run(cluster.operator, plan, as_json=as_json, confirmed=confirmed)
 
 
 def _show(plan: ChangePlan, *, as_json: bool) -> None:

@@ -169,6 +169,7 @@ balance = ChangeCommand(
             help="Write the moves to a file in the kafka-reassign-partitions format, replacing an earlier plan.",
         ),
         click.Option(["--json", "as_json"], is_flag=True, help="Print the plan as JSON."),
+        _confirm_option(),
     ),
 )
 partition.add_command(balance)

@@ -12,14 +12,17 @@ from ktui.adapters.changes.executor import ChangeExecutor
 from ktui.adapters.changes.harms import HarmKind
 from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.operations.add_partitions import AddPartitions
+from ktui.adapters.changes.operations.cancel_balance import CancelBalance
 from ktui.adapters.changes.operations.cancel_reassignment import CancelReassignment
 from ktui.adapters.changes.operations.reassign import Reassign
 from ktui.adapters.changes.operations.unregister_broker import UnregisterBroker
 from ktui.adapters.changes.outdated_plans import as_reviewed
+from ktui.adapters.changes.reassignments.batched.journal import BatchSettings, MoveJournal
 from ktui.adapters.changes.reassignments.request import ReassignmentRequest
 from ktui.adapters.changes.reassignments.throttle import FOLLOWER_RATE, LEADER_RATE
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import GuardError
+from ktui.adapters.placement.model import Move
 from ktui.tui.cli.partitions import changing
 from tests.support.clusters.placed_cluster import PlacedCluster
 from tests.tui.builders import kraft, partition, topic
@@ -201,6 +204,21 @@ async def test_cancellation_is_a_harm_if_it_stops_writes_that_work_now(
     cluster.adding["orders"] = (3,)
     cluster.configs["orders"]["min.insync.replicas"] = str(min_isr)
     assert await kinds(executor, CancelReassignment({"orders": (0,)})) == [HarmKind.STOP_WRITES] * is_harm
+
+
+@pytest.mark.parametrize(
+    ("isr", "is_running", "is_harm"), [((1, 3), True, True), ((1, 2, 3), True, False), ((1, 3), False, False)]
+)
+async def test_cancelling_a_balance_needs_confirmation_only_if_it_stops_writes(
+    cluster, executor, tmp_path, isr, is_running, is_harm
+):
+    place(cluster, (1, 2, 3) if is_running else (1, 3), isr)
+    cluster.adding = {"orders": (3,)} if is_running else {}
+    cluster.configs["orders"]["min.insync.replicas"] = "2"
+    journal = MoveJournal.create(tmp_path, "fake", [Move(ORDERS, (1, 2), (1, 3), 1)], BatchSettings(None))
+    plan = await executor.plan(CancelBalance(journal))
+    assert [harm.kind for harm in plan.harms] == [HarmKind.STOP_WRITES] * is_harm
+    assert plan.command.endswith("--cancel --confirm 'cancel balance'" if is_harm else "--cancel")
 
 
 @pytest.mark.parametrize(
