@@ -17,6 +17,7 @@ from ktui.adapters.changes.outdated_plans import as_reviewed
 from ktui.adapters.changes.plan import ChangeOutcome, ChangePlan, ChangeProgress, ChangeStage, OutcomeState
 from ktui.adapters.changes.registry import operation_for
 from ktui.adapters.changes.topic_spec import CreateTopic
+from ktui.adapters.changes.topics.configs import SECRET
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common import daemon_thread
 from ktui.adapters.common.errors import GuardError, RequestError
@@ -33,6 +34,7 @@ if TYPE_CHECKING:
     from ktui.adapters.changes.executor import ChangeExecutor
 
 _DRY_RUN_NOTE = "note: nothing was changed, because this is a dry run."
+_UNCONFIRMED_HARM = "Nothing was changed, because the harm was not confirmed."
 _SUCCESS_STATES = frozenset({OutcomeState.DONE, OutcomeState.STARTED})
 
 
@@ -223,7 +225,7 @@ async def obtain_confirmation(plan: ChangePlan, confirmed: str | None) -> str | 
         return confirmation.expected
     is_confirmed = without_absent_harms(confirmed, confirmation) == confirmation.expected
     if plan.harms and not is_confirmed and (confirmed is not None or not is_interactive()):
-        raise unconfirmed_harm_error(plan.command)
+        raise _unconfirmed_plan_error(plan)
     if confirmed is not None:
         return confirmed
     if not is_interactive():
@@ -239,10 +241,17 @@ async def obtain_confirmation(plan: ChangePlan, confirmed: str | None) -> str | 
     )
 
 
+def _unconfirmed_plan_error(plan: ChangePlan) -> GuardError:
+    if SECRET not in plan.command:
+        return unconfirmed_harm_error(plan.command)
+    # Pasting the plan's command would store the mask as the secret.
+    text = f"{_UNCONFIRMED_HARM} To accept it, repeat the command with --confirm {_quoted_confirmation(plan)}"
+    return GuardError(GuardName.NAME, text)
+
+
 def unconfirmed_harm_error(command: str) -> GuardError:
     """Return the refusal that names the command which accepts the harm."""
-    text = f"Nothing was changed, because the harm was not confirmed. To accept it, run: {safe(command)}"
-    return GuardError(GuardName.NAME, text)
+    return GuardError(GuardName.NAME, f"{_UNCONFIRMED_HARM} To accept it, run: {safe(command)}")
 
 
 def check_confirmed_names(names: Sequence[str], confirmed: Sequence[str], noun: str) -> None:

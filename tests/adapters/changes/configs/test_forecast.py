@@ -19,6 +19,7 @@ from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.model import MIN_ISR
 from ktui.adapters.common.errors import GuardError, NoResponseError
+from ktui.tui.cli.changes.run_change import execute_change
 from tests.support.clusters.config_cluster import DAY_MS, ConfigCluster
 
 ORDERS = ConfigOwner.topic("orders")
@@ -420,3 +421,12 @@ async def test_min_isr_above_the_replica_count_is_a_harm_only_where_kafka_does_n
 ):
     monkeypatch.setattr(forecast, "has_strict_min_isr", lambda release: is_strict)
     assert ("orders-0 will reject" in await harms(ORDERS, {MIN_ISR: "4"})) is is_strict
+
+
+@pytest.mark.parametrize("key", ["plugin.rate", "plugin.password"])
+async def test_refusal_offers_no_command_that_would_store_a_masked_secret(executor, key):
+    with pytest.raises(GuardError) as refusal:
+        await execute_change(executor, AlterConfig(ConfigOwner.broker(1), {key: "hunter2"}))
+    with_secret = "repeat the command with --confirm 1"
+    without_secret = "run: ktui config set --broker 1 plugin.rate=hunter2 --confirm 1"
+    assert str(refusal.value).endswith(with_secret if "password" in key else without_secret)
