@@ -29,6 +29,7 @@ MAX_TITLE_WIDTH: Final = 40
 """The width to which the header shortens the worst problem's title, unless it has space to spare."""
 _CAUSE_WIDTH: Final = len("broker 3 is down: ")
 _PARTLY_OFFLINE: Final = " is partly offline"
+_LAGGING: Final = (ProblemKind.GROUP_STUCK, ProblemKind.GROUP_BEHIND)
 _NAME: Final = "{name}"
 _NAME_AND_VERB: Final = re.compile(r"^{name}\S* (is|has a|has) |( on)? {name}")
 
@@ -56,6 +57,9 @@ def health_verdict(
         more = len(problems.counted_problems) - 1
         worst, others = _with_cluster_counts(worst, snapshot), f" (+{number(more)} more)" if more else ""
         tone, sign = SEVERITY_TONE[worst.severity], SEVERITY_SIGN[worst.severity]
+        if worst.kind in _LAGGING and snapshot.discovered_outage is not None:
+            # Without `-z`, the outage is not among the problems, but it matters more than a group's lag.
+            return HealthIndicator(f"ZooKeeper seems down (+{number(more + 1)} more)", tone, sign)
         if _is_blocking_broker(worst):
             fit = partial(_cause_and_impact, worst, others, snapshot.topics)
             return HealthIndicator(fit(title_width + _CAUSE_WIDTH + len(others)), tone, sign, fit)

@@ -7,7 +7,15 @@ from dataclasses import replace
 
 import pytest
 
-from ktui.adapters.cluster.model import HIDDEN_TOPICS, NO_BROKER, BrokerState, ClusterSnapshot, ReadFailure
+from ktui.adapters.cluster.model import (
+    DISCOVERED_ZOOKEEPER,
+    HIDDEN_TOPICS,
+    NO_BROKER,
+    BrokerState,
+    ClusterSnapshot,
+    ReadFailure,
+)
+from ktui.adapters.common.errors import FailureKind
 from ktui.adapters.live.problem_detector import ProblemDetector
 from ktui.adapters.problems.model import Problem, ProblemImpact, ProblemKind, ProblemSubject, Severity
 from ktui.adapters.problems.tracker import ProblemTracker
@@ -97,6 +105,26 @@ def test_header_prioritizes_an_offline_topic_over_a_stuck_consumer_group() -> No
         == "broker 3 is down: 4 partitions are under min ISR"
     )
     assert verdict_from_problems([stuck]).words == "group reports is stuck"
+
+
+@pytest.mark.parametrize(
+    ("kind", "is_down", "start"),
+    [
+        (ProblemKind.GROUP_BEHIND, True, "ZooKeeper seems down (+1 more)"),
+        (ProblemKind.GROUP_STUCK, True, "ZooKeeper seems down (+1 more)"),
+        (ProblemKind.GROUP_LOSING_RECORDS, True, "group reports"),
+        (ProblemKind.GROUP_BEHIND, False, "group reports"),
+    ],
+)
+def test_header_puts_the_outage_of_a_discovered_ensemble_before_a_lagging_group(
+    kind: ProblemKind, is_down: bool, start: str
+) -> None:
+    outage = ReadFailure(DISCOVERED_ZOOKEEPER, "", "refused", NOW, kind=FailureKind.ZOOKEEPER_SUSPECTED)
+    snapshot = replace(small(), faults=(outage,) if is_down else ())
+    problems = ProblemTracker().take(
+        [Problem(kind, ProblemSubject(group="reports"), Severity.AMBER)], (), NOW
+    )
+    assert health_verdict(snapshot, problems, now=NOW).words.startswith(start)
 
 
 def test_header_truncates_a_long_group_name_from_the_left() -> None:
