@@ -8,9 +8,9 @@ from __future__ import annotations
 
 from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.common.masking import Masks
-from ktui.adapters.records.filters.by_schema import leaf_conditions
 from ktui.adapters.records.filters.conditions import KEY_CONDITIONS, KeyIs
 from ktui.adapters.records.filters.filter import Filter
+from ktui.adapters.records.filters.nesting import leaf_conditions
 from ktui.adapters.records.record import Headers
 
 

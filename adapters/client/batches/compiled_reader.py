@@ -238,16 +238,11 @@ def _max_first_record_size(first: int, second: int) -> int:
     return ((first & 0x7F | second << 7) >> 1) + 2 if second < 0x80 else _HEADER_SEARCH_BYTES
 
 
-def has_schema_values(data: bytes, batch: RecordBatch, body: bytes | None) -> bool:
-    """Return whether the first value of a magic 2 batch is schema-encoded, judging by its prefix or a header.
+def has_schema_values_in(content: bytes, start: int, end: int) -> bool:
+    """Return whether the first value in this byte range is schema-encoded, judging by its prefix or a header.
 
     Also return True if the first record has no value, because that says nothing about the others.
     """
-    return has_schema_values_in(*_record_bytes(data, batch, body))
-
-
-def has_schema_values_in(content: bytes, start: int, end: int) -> bool:
-    """Return `has_schema_values` for the uncompressed records in a byte range."""
     try:
         _, at = _read_varint(content, start)
         at += 1

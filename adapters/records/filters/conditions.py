@@ -28,10 +28,6 @@ ReadJson = Callable[[bytes | None, Sequence[tuple[str, bytes | None]]], object]
 """A function that returns the parsed JSON of a value, given the record's headers, or ABSENT. It may raise
 `EvaluationPendingError`.
 """
-ReadText = Callable[[bytes | None, Sequence[tuple[str, bytes | None]]], str | None]
-"""A function that returns the schema-decoded text of a key or value, given the record's headers, or None if it
-has no schema.
-"""
 _MAX_CACHED_KEYS: Final = 10_000
 
 
@@ -144,31 +140,6 @@ class KeyField:
         return isinstance(content, dict | list) and self.expression.holds(content)
 
 
-@frozen
-class DecodedKeyCondition:
-    """A wrapper that also tests a condition against the key as a caller's function decodes it."""
-
-    inner: KeyIs | KeyStarts | KeyContains | KeyMatches | AnyContains
-    read: ReadText = field(compare=False, repr=False)
-    reads_all: bool = False
-    """True if a schema file applies to every key, not only to keys that carry a schema ID."""
-
-    @property
-    def needles(self) -> tuple[bytes, ...]:
-        """Return the needles of the inner condition, which are valid only for batches whose keys have no schema."""
-        return () if self.reads_all else self.inner.needles
-
-    def holds(self, record: RecordContents) -> bool:
-        """Return whether the inner condition matches the raw record or its decoded key."""
-        if self.inner.holds(record):
-            return True
-        key = record.key
-        if not key or (key[0] and not record.headers and not self.reads_all):
-            return False  # A schema needs a leading zero byte or a header, and most keys have neither.
-        text = self.read(key, record.headers)
-        return text is not None and holds_for_key(self.inner, key, DecodedText(text, TextForm.AVRO))
-
-
 class PartialRecord(NamedTuple):
     """A stand-in record that holds only a key or a value, for testing conditions against decoded text."""
 
@@ -245,31 +216,6 @@ class AnyMatches(AnyContains):
             data is not None and self.part in data and safe_search(self.pattern, _decode_utf8(data))
             for data in (record.key, record.value, *(value for _, value in record.headers))
         )
-
-
-@frozen
-class DecodedValueCondition:
-    """A wrapper that also tests a condition against the value as a caller's function decodes it."""
-
-    inner: ValueIs | ValueContains | ValueMatches | DecodedKeyCondition
-    read: ReadText = field(compare=False, repr=False)
-    reads_all: bool = False
-    """True if a schema file applies to every value, not only to values that carry a schema ID."""
-
-    @property
-    def needles(self) -> tuple[bytes, ...]:
-        """Return the needles of the inner condition, which are valid only for batches whose values have no schema."""
-        return () if self.reads_all else self.inner.needles
-
-    def holds(self, record: RecordContents) -> bool:
-        """Return whether the inner condition matches the raw record or its decoded value."""
-        if self.inner.holds(record):
-            return True
-        value = record.value
-        if not value or (value[0] and not record.headers and not self.reads_all):
-            return False
-        text = self.read(value, record.headers)
-        return text is not None and holds_for_value(self.inner, DecodedText(text, TextForm.AVRO))
 
 
 @frozen
@@ -455,14 +401,11 @@ class DisplayedKeyCondition(DisplayedCondition):
     """A `DisplayedCondition` that inspects only the key."""
 
 
-KEY_CONDITIONS = (
-    KeyField | KeyIs | KeyStarts | KeyContains | KeyMatches | DecodedKeyCondition | DisplayedKeyCondition
-)
+KEY_CONDITIONS = KeyField | KeyIs | KeyStarts | KeyContains | KeyMatches | DisplayedKeyCondition
 """The condition types that inspect only the key."""
 Condition = (
-    KeyIs | KeyStarts | KeyContains | KeyMatches | DecodedKeyCondition | ValueIs | ValueContains
-    | ValueMatches | AnyContains
-    | DecodedValueCondition | HasHeader | HeaderIs | HeaderContains | HeaderMatches | InTimeRange
+    KeyIs | KeyStarts | KeyContains | KeyMatches | ValueIs | ValueContains
+    | ValueMatches | AnyContains | HasHeader | HeaderIs | HeaderContains | HeaderMatches | InTimeRange
     | JsonCondition | Negation | AllOf
     | AnyOf | HasTrace | KeyField | DisplayedCondition
 )  # fmt: skip
@@ -470,7 +413,7 @@ Condition = (
 
 def unwrap(condition: Condition) -> Condition:
     """Return a condition as the user wrote it, without the wrappers that decode."""
-    while isinstance(condition, DisplayedCondition | DecodedKeyCondition | DecodedValueCondition):
+    while isinstance(condition, DisplayedCondition):
         condition = condition.inner
     return condition
 

@@ -11,23 +11,18 @@ from typing import Final, Protocol
 from ktui.adapters.common import daemon_thread
 from ktui.adapters.parsing.json_fields import EvaluationPendingError
 from ktui.adapters.parsing.safe_regex import RegexTimeoutError
-from ktui.adapters.records.filters.by_schema import (
-    NO_TEXT_DECODERS,
-    TextDecoders,
-    apply_decoders,
-    leaf_conditions,
-)
 from ktui.adapters.records.filters.conditions import (
     KEY_CONDITIONS,
     AnyOf,
     Condition,
-    DecodedKeyCondition,
-    DecodedValueCondition,
     DisplayedKeyCondition,
     InTimeRange,
     KeyIs,
     ReadJson,
     RecordContents,
+)
+from ktui.adapters.records.filters.nesting import (
+    with_json_reader,
 )
 from ktui.adapters.records.record import Record
 
@@ -108,31 +103,7 @@ class Filter:
         conditions = (
             c.inner if isinstance(c, DisplayedKeyCondition) and c.needles else c for c in self.conditions
         )
-        plain = (
-            condition.inner
-            if isinstance(condition, DecodedKeyCondition) and not condition.reads_all
-            else condition
-            for condition in conditions
-        )
-        return [condition.key for condition in plain if isinstance(condition, KeyIs)]
-
-    @cached_property
-    def reads_keys(self) -> bool:
-        """Return whether any condition tests schema-decoded keys."""
-        return any(
-            isinstance(leaf, DecodedKeyCondition)
-            for condition in self.conditions
-            for leaf in leaf_conditions(condition)
-        )
-
-    @cached_property
-    def reads_values(self) -> bool:
-        """Return whether any condition tests the schema-decoded text of values."""
-        return any(
-            isinstance(leaf, DecodedValueCondition)
-            for condition in self.conditions
-            for leaf in leaf_conditions(condition)
-        )
+        return [condition.key for condition in conditions if isinstance(condition, KeyIs)]
 
     @cached_property
     def since(self) -> int | None:
@@ -200,10 +171,10 @@ class Filter:
         """
         return all(condition in self.conditions for condition in other.conditions)
 
-    def with_decoders(self, read: ReadJson, texts: TextDecoders = NO_TEXT_DECODERS) -> Filter:
-        """Return a copy of the filter that decodes JSON values with `read`, and key and value text with `texts`."""
+    def with_json_reader(self, read: ReadJson) -> Filter:
+        """Return a copy of the filter that parses JSON values with `read`."""
         return replace(
-            self, conditions=tuple(apply_decoders(condition, read, texts) for condition in self.conditions)
+            self, conditions=tuple(with_json_reader(condition, read) for condition in self.conditions)
         )
 
     def intersect(self, other: Filter) -> Filter:

@@ -6,9 +6,9 @@ import re
 from typing import Final, NamedTuple
 
 from ktui.adapters.records.filters import conditions as c
-from ktui.adapters.records.filters.by_schema import leaf_conditions
 from ktui.adapters.records.filters.filter import Filter
 from ktui.adapters.records.filters.key_words import quote
+from ktui.adapters.records.filters.nesting import leaf_conditions
 from ktui.adapters.records.keys import KeyFormat
 
 _PLAIN_OPERAND: Final = re.compile(r"(?:\(\?i\))?[\w.:/@*^-]+")

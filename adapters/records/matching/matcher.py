@@ -24,11 +24,11 @@ from ktui.adapters.parsing.json_fields import EvaluationPendingError
 from ktui.adapters.records.decoding.command_reader import CommandReader
 from ktui.adapters.records.decoding.decoder import Decoder
 from ktui.adapters.records.decoding.formats import read_scalar
-from ktui.adapters.records.filters.by_schema import TextDecoders, leaf_conditions
 from ktui.adapters.records.filters.conditions import KeyIs, RecordContents, unwrap
 from ktui.adapters.records.filters.filter import Filter
 from ktui.adapters.records.filters.key_words import key_filter_for
 from ktui.adapters.records.filters.needles import find_last
+from ktui.adapters.records.filters.nesting import leaf_conditions
 from ktui.adapters.records.keys import KeyFormat
 from ktui.adapters.records.matching.conditions import ConditionRewriter
 from ktui.adapters.records.matching.example_key import (
@@ -60,7 +60,6 @@ class DisplayMatcher:
         wanted: Filter,
         topic: str,
         formats: RecordFormats,
-        schemas: TextDecoders,
         commands: CommandReader,
         *,
         is_exhaustive: bool = False,
@@ -76,8 +75,8 @@ class DisplayMatcher:
             decoder or Decoder(formats=AUTO_FORMATS),
         )
         reader = partial(PartReader, topic, decoder=decoder, report=report)
-        self._keys = reader(RecordPart.KEY, key_format, commands, schemas.key)
-        self._values = reader(RecordPart.VALUE, formats.value, commands, schemas.value)
+        self._keys = reader(RecordPart.KEY, key_format, commands)
+        self._values = reader(RecordPart.VALUE, formats.value, commands)
         self._rewriter = rewriter = ConditionRewriter(
             self._keys, self._values, detects_headers=formats.detects_headers
         )
@@ -98,7 +97,7 @@ class DisplayMatcher:
         self.plain_key: re.Pattern[bytes] | None = None
         """While all keys have been plain text, the pattern for a first record that rules out decoding its batch."""
         self._survey = KeySurvey(key_format)
-        self._has_key_schema = schemas.all_keys or self._keys.has_file
+        self._has_key_schema = self._keys.has_file
         self._key_tests = [test for test in rewriter.key_tests if test.decodes]
         self._shapes: set[object] = set()
         self._batches_to_survey = _SURVEYED_BATCHES if rewriter.key_conditions else 0

@@ -22,7 +22,7 @@ from ktui.adapters.records.decoding.formats import foreign_framing, is_text, nee
 from ktui.adapters.records.decoding.internal_json import may_have_internal_records, read_internal_record
 from ktui.adapters.records.decoding.plain import decode_text
 from ktui.adapters.records.decoding.stray_bytes import has_stray_bytes
-from ktui.adapters.records.filters.conditions import ReadText, RecordContents
+from ktui.adapters.records.filters.conditions import RecordContents
 from ktui.adapters.records.matching.advice import describe_data, suggest_format
 from ktui.adapters.records.matching.masked_record import MaskedRecord
 from ktui.adapters.records.record import Record, TimestampType
@@ -49,12 +49,10 @@ class PartReader:
         part: RecordPart,
         form: DataFormat,
         commands: CommandReader,
-        schema: ReadText | None,
         *,
         decoder: Decoder | None = None,
         report: Callable[[str], object] = lambda _: None,
     ) -> None:
-        """Create the reader. `schema` is a caller's own function for data that has a schema, or None."""
         self.part, self.form = part, form
         self.process = None if form.is_explicit else commands.process_for(topic, part)
         self.is_interpreting = form is not DataFormat.TEXT or self.process is not None
@@ -64,11 +62,12 @@ class PartReader:
         self.reasons: Counter[str] = Counter()
         self.envelope: str | None = None
         """The JSON of the last record's Connect envelope, if it had one."""
-        self._topic, self._schema, self.report = topic, schema, report
+        self._topic = topic
+        self.report = report
         self.decoder = (decoder or Decoder()).for_filter(RecordFormats(form, form), commands)
         is_overridden = self.process is not None or (form.is_explicit and form is not DataFormat.WINDOWED)
         registry = None if is_overridden else self.decoder.registry
-        self.has_schemas = schema is not None or (registry is not None and registry.may_have_schema(topic))
+        self.has_schemas = registry is not None and registry.may_have_schema(topic)
         self.has_file = registry is not None and registry.find_file(topic, part) is not None
         self.may_lack_registry = not (is_overridden or self.has_schemas) and part is RecordPart.KEY
         """True until keys have been reported to need a registry."""
@@ -128,11 +127,12 @@ class PartReader:
             if (internal := read_internal_record(whole, self.part)) is not None:
                 return internal
         has_header = bool(record.headers) and any(name == ID_HEADERS[self.part] for name, _ in record.headers)
-        if self.is_default:
-            if self._schema is not None and (text := self._schema(data, record.headers)) is not None:
-                return DecodedText(text, TextForm.AVRO)
-            if not (has_header or self.has_file or self._may_be_number(data)) and self.is_plain(data):
-                return None
+        if (
+            self.is_default
+            and not (has_header or self.has_file or self._may_be_number(data))
+            and self.is_plain(data)
+        ):
+            return None
         try:
             reading = self.decoder.decode(data, self._topic, self.part, record.headers)
         except ValueError as error:

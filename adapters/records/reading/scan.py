@@ -14,8 +14,6 @@ from ktui.adapters.client.batches.compiled_reader import (
     decompress_records,
     first_keys,
     has_key_schema_header,
-    has_schema_keys,
-    has_schema_values,
     is_intact,
     iter_record_chunks,
 )
@@ -23,10 +21,10 @@ from ktui.adapters.client.batches.record_batch import HEADER_BYTES, LEGACY, NOT_
 from ktui.adapters.common.errors import AdapterError, ProtocolError
 from ktui.adapters.parsing.json_fields import EvaluationPendingError
 from ktui.adapters.records.decoding.format_sample import FormatSampler
-from ktui.adapters.records.filters.by_schema import leaf_conditions
 from ktui.adapters.records.filters.conditions import KEY_CONDITIONS
 from ktui.adapters.records.filters.filter import Filter
 from ktui.adapters.records.filters.needles import find_last
+from ktui.adapters.records.filters.nesting import leaf_conditions
 from ktui.adapters.records.lazy_records import LazyRecords
 from ktui.adapters.records.record import TimestampType
 
@@ -253,11 +251,8 @@ def _needs_decoding(data: bytes, batch: RecordBatch, body: bytes | None, record_
         )
         if interpreter.plain_key and interpreter.plain_key.match(content, start):
             return has_key_schema_header(content, start, end)
-        if interpreter.needs_decoding(content, start, end, iter_record_chunks(data, batch, body)):
-            return True
-    if record_filter.reads_values and has_schema_values(data, batch, body):
-        return True
-    return record_filter.reads_keys and has_schema_keys(data, batch, body)
+        return interpreter.needs_decoding(content, start, end, iter_record_chunks(data, batch, body))
+    return False
 
 
 def _is_parsing_faster(record_filter: Filter, size: int, records: int) -> bool:

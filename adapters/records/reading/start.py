@@ -24,7 +24,6 @@ from ktui.adapters.parsing.json_fields import EvaluationPendingError
 from ktui.adapters.parsing.safe_regex import RegexTimeoutError
 from ktui.adapters.records.decoding.command_reader import CommandReader
 from ktui.adapters.records.decoding.decoder import Decoder
-from ktui.adapters.records.filters.by_schema import NO_TEXT_DECODERS
 from ktui.adapters.records.filters.filter import Filter
 from ktui.adapters.records.matching.matcher import DisplayMatcher
 from ktui.adapters.records.reading.context import TailContext
@@ -332,13 +331,12 @@ def make_filter_adapter(
     decoder = Decoder(
         registry, masks, formats=AUTO_FORMATS, commands=target.decoder_commands, samples=run.sampler.samples
     )
-    read_json = CachingJsonReader(None, report_undecoded)
+    read_json = CachingJsonReader(report_undecoded)
     return lambda wanted: (
         matcher(
-            wanted.with_decoders(read_json),
+            wanted.with_json_reader(read_json),
             topic,
             formats,
-            NO_TEXT_DECODERS,
             commands,
             is_exhaustive=run.spec.reads_all_partitions,
             detects_keys=run.spec.detects_keys,

@@ -11,7 +11,6 @@ from typing import Final
 from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.parsing.json_fields import ABSENT, try_parse_json
 from ktui.adapters.records.decoding.writer_schema import detect_writer_schema
-from ktui.adapters.records.filters.conditions import ReadJson
 from ktui.adapters.records.matching.part_reader import KEYS_AS_BYTES as KEYS_AS_BYTES
 
 Headers = Sequence[tuple[str, bytes | None]]
@@ -25,9 +24,7 @@ NO_TIME: Final = (
 class CachingJsonReader:
     """A callable that parses a value as JSON once for all conditions, and reports values it cannot parse."""
 
-    def __init__(self, read: ReadJson | None, tell: Callable[[str], object]) -> None:
-        """Create the reader. `read` decodes values with their schemas, and is None if no schemas are configured."""
-        self._read = read
+    def __init__(self, tell: Callable[[str], object]) -> None:
         self._report = tell
         self._last: tuple[bytes | None, Headers, object] = (None, (), ABSENT)
 
@@ -35,7 +32,7 @@ class CachingJsonReader:
         last, last_headers, document = self._last
         if value is last and headers == last_headers:
             return document
-        document = try_parse_json(value) if self._read is None else self._read(value, headers)
+        document = try_parse_json(value)
         if document is ABSENT and value:
             self._report_unparsed(value, headers)
         self._last = value, headers, document
@@ -45,5 +42,5 @@ class CachingJsonReader:
         """Report that a value is not JSON, or that decoding it requires a Schema Registry."""
         if detect_writer_schema(value, RecordPart.VALUE, headers) is None:
             self._report(NO_JSON)
-        elif self._read is None:
+        else:
             self._report(NO_REGISTRY)

@@ -20,7 +20,7 @@ from ktui.adapters.records.record import Record, TimestampType
     ],
 )
 def test_auto_format_is_suggested_for_an_undecoded_value_in_an_internal_topic(topic, advice):
-    reader = PartReader(topic, RecordPart.VALUE, DataFormat.TEXT, CommandReader(), None)
+    reader = PartReader(topic, RecordPart.VALUE, DataFormat.TEXT, CommandReader())
     reader.read(Record(topic, 0, 0, -1, TimestampType.NONE, b"key", b"\0\0\0\0\x07\xff\xfe\0\0\0\x01"))
     [reason] = reader.reasons
     assert reason.endswith(advice)

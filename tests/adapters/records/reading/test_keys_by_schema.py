@@ -172,7 +172,7 @@ def test_numeric_format_is_suggested_only_for_a_key_with_the_size_of_a_number(
     key: bytes, has_hint: bool
 ) -> None:
     notes: list[str] = []
-    reader = PartReader("t", RecordPart.KEY, DataFormat.TEXT, CommandReader(), None, report=notes.append)
+    reader = PartReader("t", RecordPart.KEY, DataFormat.TEXT, CommandReader(), report=notes.append)
     reader.read(Record("t", 0, 0, -1, TimestampType.NONE, key, None))
     assert KEYS_AS_BYTES in notes
     assert any("key:int64" in note for note in notes) is has_hint
@@ -181,7 +181,7 @@ def test_numeric_format_is_suggested_only_for_a_key_with_the_size_of_a_number(
 async def test_field_filter_warns_about_values_that_are_not_json() -> None:
     assert await found(".id == 1", None) == ([1, 2, 3, 4, 5], (NO_JSON,))
     messages: list[str] = []
-    CachingJsonReader(None, messages.append)(framed(7, b"x"))
+    CachingJsonReader(messages.append)(framed(7, b"x"))
     assert messages == [NO_REGISTRY]
 
 

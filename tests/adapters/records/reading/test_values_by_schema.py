@@ -8,7 +8,8 @@ from pathlib import Path
 
 import pytest
 
-from ktui.adapters.client.batches.compiled_reader import has_schema_values
+from ktui.adapters.client.batches.compiled_reader import has_schema_values_in
+from ktui.adapters.client.batches.record_batch import HEADER_BYTES
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.schema_file import SchemaFile
 from ktui.adapters.records.filters.parser import parse_filter
@@ -78,7 +79,7 @@ async def test_text_filter_matches_values_decoded_with_a_schema_file(tmp_path: P
 def test_schema_encoded_values_are_detected_in_a_batch_by_their_prefix_or_header() -> None:
     def has(value: bytes | None, key: bytes | None = None, header: str = "a") -> bool:
         data = batch([SampleRecord(300, 1, key, value, [(header, b"x")])])
-        return has_schema_values(data, job(data).batches[0], None)
+        return has_schema_values_in(data, HEADER_BYTES, len(data))
 
     assert has(framed(1, b"x"))
     assert has(framed(1, b"x"), b"k" * 300)
