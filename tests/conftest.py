@@ -178,7 +178,7 @@ def isolated_test(request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatc
     if needs_servers(request.node):
         # These tests keep the user's home directory, which caches downloads. They share clusters, and must not
         # inherit each other's events and sort orders.
-        for name in ("consoles", "zookeeper"):
+        for name in ("consoles", "zookeeper", "profiles"):
             shutil.rmtree(Path(os.environ["XDG_STATE_HOME"], "ktui", name), ignore_errors=True)
         return
     use_empty_home(request.config.stash[temporary_root], monkeypatch)

@@ -64,7 +64,7 @@ from ktui.adapters.changes.waiting import WaitPolicy
 from ktui.adapters.client.connections.blocking.policy import Purpose, sending_as
 from ktui.adapters.client.connections.cluster_options import options_for_changes
 from ktui.adapters.client.connections.config import ConnectionConfig
-from ktui.adapters.client.connections.guarded_profiles import recognize, with_safeguards
+from ktui.adapters.client.connections.guarded_profiles import added_safeguards, recognize, with_safeguards
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.common.concurrency import gather_all, gather_pair, in_background
@@ -188,7 +188,9 @@ class ChangeExecutor:
         target = with_safeguards(self._target, cluster_id)
         if target.is_locked and not self._target.is_locked:
             self._lock.engage()
-        guard = ChangeGuard.from_config(target, self._lock)
+        guard = replace(
+            ChangeGuard.from_config(target, self._lock), profiles=added_safeguards(self._target, cluster_id)
+        )
         return guard if self.obeys_lock else replace(guard, lock=WriteLock(is_locked=False))
 
     def _objections(

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from dataclasses import field
 from enum import StrEnum
+from typing import Final
 
 from ktui.adapters.changes.change import ChangeSubject, Confirmation, SubjectKind
 from ktui.adapters.changes.harms import Harm
@@ -19,8 +20,11 @@ from ktui.adapters.common.errors import (
     WrongClusterError,
 )
 from ktui.adapters.common.formats import first_few
+from ktui.adapters.common.guarded_profile import GuardedProfile
 from ktui.adapters.common.topic_patterns import matches, matches_as_regex
 from ktui.frozen import frozen
+
+_OTHER_CLUSTER: Final = "If this is a different cluster, such as a clone, connect with a profile of its own."
 
 
 class GuardName(StrEnum):
@@ -97,6 +101,8 @@ class ChangeGuard:
     """Patterns with * and ?, matched against the whole name."""
     expect_cluster_id: str | None = None
     lock: WriteLock = field(default_factory=lambda: WriteLock(is_locked=False))
+    profiles: tuple[GuardedProfile, ...] = ()
+    """The other profiles that some of these safeguards come from, which a refusal names."""
 
     @staticmethod
     def from_config(target: ConnectionConfig, lock: WriteLock | None = None) -> ChangeGuard:
@@ -127,7 +133,7 @@ class ChangeGuard:
         """Return a refusal if one of the harms reaches a protected topic."""
         for name in (name for harm in harms for name in harm.topics):
             if (pattern := self.protecting_pattern(name)) is not None:
-                text = f"This change would harm {name}, which is protected by the pattern {pattern!r}."
+                text = f"This change would harm {name}, which is {self._protection(pattern)}"
                 return (GuardRefusal(GuardName.PROTECTED, f"{text} Nothing was changed."),)
         return ()
 
@@ -148,17 +154,24 @@ class ChangeGuard:
         """Return a refusal if the connection is read-only."""
         if not self.is_read_only:
             return None
+        if name := next((one.name for one in self.profiles if one.is_read_only), None):
+            return GuardRefusal(
+                GuardName.READ_ONLY,
+                f"Profile {name} makes this cluster read-only. To make changes, pass --allow-writes. "
+                f"{_OTHER_CLUSTER} Nothing was sent.",
+            )
         return GuardRefusal(GuardName.READ_ONLY, "Changes are disabled in read-only mode. Nothing was sent.")
 
     def _lock_refusal(self) -> GuardRefusal | None:
         """Return a refusal if changes are locked, unless read-only mode already refuses them."""
         if self.is_read_only or not self.lock.is_locked:
             return None
-        return GuardRefusal(
-            GuardName.LOCKED,
-            "Changes to this cluster are locked. To unlock them, press L in the console or pass "
-            "--allow-writes. Nothing was sent.",
-        )
+        advice = "To unlock them, press L in the console or pass --allow-writes."
+        if name := next((one.name for one in self.profiles if one.is_locked), None):
+            text = f"Changes to this cluster are locked by profile {name}. {advice} {_OTHER_CLUSTER}"
+        else:
+            text = f"Changes to this cluster are locked. {advice}"
+        return GuardRefusal(GuardName.LOCKED, f"{text} Nothing was sent.")
 
     def _cluster_id_refusal(self, cluster_id: str | None) -> GuardRefusal | None:
         """Return a refusal if a cluster ID is expected and the actual one differs or is unknown."""
@@ -176,10 +189,19 @@ class ChangeGuard:
             pattern = self.protecting_pattern(name)
             if pattern is not None:
                 return GuardRefusal(
-                    GuardName.PROTECTED,
-                    f"{name} is protected by the pattern {pattern!r}. Nothing was changed.",
+                    GuardName.PROTECTED, f"{name} is {self._protection(pattern)} Nothing was changed."
                 )
         return None
+
+    def _protection(self, pattern: str) -> str:
+        """Return the end of a sentence that names the pattern, and the way through if it is another profile's."""
+        name = next((one.name for one in self.profiles if pattern in one.protected_topics), None)
+        if name is None:
+            return f"protected by the pattern {pattern!r}."
+        return (
+            f"protected by the pattern {pattern!r} of profile {name}. To change the topic, or if this is a "
+            "different cluster, such as a clone, connect with a profile that does not protect it."
+        )
 
 
 def check_same_cluster(planned_for: str | None, cluster_id: str | None) -> None:

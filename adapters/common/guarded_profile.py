@@ -1,8 +1,7 @@
-"""The safeguards of a profile that a connection does not use."""
+"""The safeguards of a profile that a connection does not name."""
 
 from __future__ import annotations
 
-import shlex
 from typing import TYPE_CHECKING, NamedTuple
 
 if TYPE_CHECKING:
@@ -13,9 +12,10 @@ class GuardedProfile(NamedTuple):
     """A profile's safeguards, as they relate to one connection."""
 
     name: str
-    cluster_id: str | None = None
+    cluster_ids: tuple[str, ...] = ()
     shares_address: bool = False
-    is_enforced: bool = False
+    is_identified: bool = False
+    """Whether `cluster_ids` includes the cluster at the profile's present address."""
     environment: str | None = None
     color: str | None = None
     is_read_only: bool = False
@@ -23,12 +23,13 @@ class GuardedProfile(NamedTuple):
     protected_topics: tuple[str, ...] = ()
     mask_rules: tuple[MaskRule, ...] = ()
 
+    def guards(self, cluster_id: str | None) -> bool:
+        """Return whether this is the profile's cluster. The address counts only while an ID is missing."""
+        return cluster_id in self.cluster_ids or (
+            self.shares_address and not (cluster_id and self.is_identified)
+        )
+
     @property
     def notice(self) -> str:
-        """The sentence that names the profile, and says whether its safeguards apply."""
-        start = f"This is the cluster of profile {self.name}" + (
-            f" ({self.environment})" if self.environment else ""
-        )
-        if self.is_enforced:
-            return f"{start}, whose safeguards apply."
-        return f"{start}, but its safeguards are not active. To apply them, use --profile {shlex.quote(self.name)}."
+        environment = f" ({self.environment})" if self.environment else ""
+        return f"This is the cluster of profile {self.name}{environment}, whose safeguards apply."

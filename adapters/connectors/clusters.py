@@ -10,6 +10,7 @@ from typing import Any, Final, TypeVar
 
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import AdapterError, ConfigError, NoResponseError, RequestError
+from ktui.adapters.common.masking import MaskRule
 from ktui.adapters.common.request_errors import PreconditionError
 from ktui.adapters.connectors.model import NO_ADDRESS, Connector, deduplicate_clusters, mark_duplicate_names
 from ktui.adapters.connectors.worker import NOT_FOUND, ConnectWorker
@@ -45,11 +46,20 @@ def create_workers(target: ConnectionConfig) -> tuple[ConnectWorker, ...]:
             timeout_s=target.timeout_s,
             via=target.via,
             tls=tls,
-            mask_rules=target.mask_rules,
+            mask_rules=_masks_for(target, None),
+            masks_for=partial(_masks_for, target) if target.guarded_profiles else None,
             words=("--kafka-connect", address.url) if needs_option else (),
         )
         for address in target.connect
     )
+
+
+def _masks_for(target: ConnectionConfig, cluster_id: str | None) -> Sequence[MaskRule]:
+    if not target.guarded_profiles:
+        return target.mask_rules
+    from ktui.adapters.client.connections.guarded_profiles import with_masks
+
+    return with_masks(target, cluster_id).mask_rules
 
 
 async def list_all_connectors(workers: Sequence[ConnectWorker]) -> ConnectorsResult:

@@ -12,6 +12,7 @@ import re
 import time
 import urllib.error
 from collections.abc import Callable, Iterable, Mapping, Sequence
+from contextlib import suppress
 from functools import partial
 from typing import Any, Final, NamedTuple, TypeVar
 from urllib.parse import quote
@@ -19,7 +20,13 @@ from urllib.parse import quote
 from ktui.adapters.authentication.security import TlsSettings
 from ktui.adapters.authentication.tls import create_https_context
 from ktui.adapters.common.daemon_thread import start
-from ktui.adapters.common.errors import ConnectionLostError, NoResponseError, ProtocolError, RequestError
+from ktui.adapters.common.errors import (
+    AdapterError,
+    ConnectionLostError,
+    NoResponseError,
+    ProtocolError,
+    RequestError,
+)
 from ktui.adapters.common.masking import MaskRule
 from ktui.adapters.common.secret import Secret
 from ktui.adapters.common.web_address import WebAddress
@@ -125,6 +132,7 @@ class ConnectWorker:
         tls: TlsSettings | None = None,
         words: tuple[str, ...] = (),
         mask_rules: Sequence[MaskRule] = (),
+        masks_for: Callable[[str | None], Sequence[MaskRule]] | None = None,
     ) -> None:
         """Create a client. `words` are the command-line arguments that select this worker, if a command needs them.
 
@@ -133,6 +141,8 @@ class ConnectWorker:
         self.url = address.url
         self.words = words
         self._mask_rules = mask_rules
+        self._masks_for = masks_for
+        """Narrows `mask_rules` to those of the worker's Kafka cluster, if they come from several profiles."""
         self._timeout_s = timeout_s
         self._rest = ConnectRestClient(address, timeout_s, via, tls)
         self._declared: dict[str, frozenset[str]] = {}
@@ -141,20 +151,25 @@ class ConnectWorker:
 
     async def connectors(self) -> tuple[Connector, ...]:
         """Fetch all connectors with their tasks."""
-        return tuple(map(self._masked, await self._run_in_thread(self._fetch_all)))
+        return await self._masked(await self._run_in_thread(self._fetch_all))
 
-    def _masked(self, connector: Connector) -> Connector:
+    async def _masked(self, connectors: Sequence[Connector]) -> tuple[Connector, ...]:
+        """Mask the traces, and request the worker's cluster ID only if the result depends on it."""
         if not self._mask_rules:
-            return connector
-        from ktui.adapters.connectors.trace_masks import (
-            with_masked_traces,
-        )  # It loads the code that reads records.
+            return tuple(connectors)
+        # Imported here, because it loads the code that reads records.
+        from ktui.adapters.connectors.trace_masks import with_masked_traces
 
-        return with_masked_traces(connector, self._mask_rules)
+        masked = tuple(with_masked_traces(connector, self._mask_rules) for connector in connectors)
+        if self._masks_for is not None and masked != tuple(connectors):
+            with suppress(AdapterError):
+                rules = self._masks_for(await self.cluster_id())
+                return tuple(with_masked_traces(connector, rules) for connector in connectors)
+        return masked
 
     async def connector(self, name: str) -> Connector:
         """Fetch one connector with its tasks. Raises RequestError if it does not exist."""
-        return await self._run_in_thread(partial(self._fetch_connector, name))
+        return (await self._masked([await self._run_in_thread(partial(self._fetch_connector, name))]))[0]
 
     async def cluster_id(self) -> str | None:
         """Return the ID of the Kafka cluster that the worker uses, or None if it does not report one."""
@@ -310,7 +325,7 @@ class ConnectWorker:
     def _build_connector(self, info: Any, status: Any) -> Connector:
         """Build a connector from its info and status responses, masking its declared passwords."""
         declared = self._password_settings(str(info["config"].get(_CLASS)))
-        return self._masked(parse_connector(info, status, declared, self.url))
+        return parse_connector(info, status, declared, self.url)
 
     def _fetch_configuration(self, name: str) -> ConnectorConfig:
         response = self._get_resource(name, "/config")

@@ -49,23 +49,59 @@ def test_second_run_changes_nothing_and_a_dry_run_rejects_misspellings(real: Rea
     real.done("topic", "delete", *(word for name in names for word in (name, "--confirm", name)))
 
 
-def test_profile_warns_about_its_cluster_and_guards_it_once_enforced(real: Real) -> None:
-    name, file = f"guarded-{uuid4().hex[:8]}", real.state / "ktui" / "config.toml"
-    cluster_id = json.loads(real.done("topic", "create", name, "--json"))["changes"][0]["plan"]["cluster_id"]
+def guarded_topic(real: Real) -> tuple[str, str]:
+    """Create a topic with a secret, and return its name and a profile that protects and masks it."""
+    name = f"guarded-{uuid4().hex[:8]}"
+    real.done("topic", "create", name)
     real.done("produce", name, "--key", "secret", typed="secret\n")
-    profile = (
+    return name, (
         f'[profiles.live]\nbootstrap_servers = "{real.cluster.bootstrap_servers}"\n'
-        f'expect_cluster_id = "{cluster_id}"\nprotected_topics = ["{name}"]\n'
-        f"masks = {{ {name} = true }}\nkey_masks = {{ {name} = true }}\n"
+        f'protected_topics = ["{name}"]\nmasks = {{ {name} = true }}\nkey_masks = {{ {name} = true }}\n'
     )
+
+
+def test_profile_guards_its_cluster_at_any_address_unless_it_opts_out(real: Real) -> None:
+    name, profile = guarded_topic(real)
+    file = real.state / "ktui" / "config.toml"
+    file.write_text(profile)
+    real.done("topic", "list", "-p", "live")
+    profile = profile.replace(real.cluster.bootstrap_servers, "moved.invalid:9092")
     for is_enforced in (True, False):
-        file.write_text(profile + "enforce_safeguards = true" * is_enforced)
+        file.write_text(profile + "enforce_safeguards = false" * (not is_enforced))
         queries = (("tail", name, "--latest-per-key"), ("tail", name, "--count-by", "key"))
         for words in (("tail", name), *queries, ("topic", "keys", name)):
-            read = real.ktui(*words)
-            assert read.returncode == 0, read.stderr
-            assert ("secret" in read.stdout, "--profile live" in read.stderr) == (not is_enforced,) * 2
+            assert ("secret" in real.done(*words)) is not is_enforced
         real.ktui("topic", "backup", name, str(backup := real.state / "backup"))
         assert backup.exists() is not is_enforced
         deletion = real.ktui("topic", "delete", name, "--confirm", name)
-        assert (deletion.returncode, "profile live" in deletion.stderr) == (3 * is_enforced, True)
+        assert (deletion.returncode, "of profile live" in deletion.stderr) == (3 * is_enforced, is_enforced)
+
+
+def test_address_guards_the_cluster_if_its_id_cannot_be_saved(real: Real) -> None:
+    name, profile = guarded_topic(real)
+    admin = f'[profiles.admin]\nbootstrap_servers = "{real.cluster.bootstrap_servers}"\n'
+    (real.state / "ktui" / "config.toml").write_text(profile + admin)
+    (real.state / "ktui" / "profiles").touch()
+    assert name in real.done("topic", "list", "-p", "live")
+    assert "secret" not in real.done("tail", name)
+    assert "secret" in real.done("tail", name, "-p", "admin")
+    real.done("topic", "delete", name, "--confirm", name, "-p", "admin")
+
+
+def test_invalid_config_file_stops_changes_and_reads_but_not_health_checks(real: Real) -> None:
+    name, profile = guarded_topic(real)
+    file = real.state / "ktui" / "config.toml"
+    file.write_text(profile + "colour = 1")
+    for words in (
+        ("tail", name),
+        ("topic", "keys", name),
+        ("dlq", "causes", name),
+        ("topic", "backup", name, str(real.state / "backup")),
+        ("topic", "delete", name, "--confirm", name),
+    ):
+        result = real.ktui(*words)
+        assert (result.returncode, "config.toml" in result.stderr) == (2, True), words
+    assert json.loads(real.ktui("status", "--json").stdout)["cluster_id"]
+    assert name in real.done("topic", "list")
+    file.unlink()
+    real.done("topic", "delete", name, "--confirm", name)

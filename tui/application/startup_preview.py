@@ -97,7 +97,6 @@ class StartupPreview:
             color=settings.color,
             is_read_only=settings.is_read_only,
             is_locked=settings.lock.is_locked,
-            skips_safeguards=settings.skips_safeguards,
         )
 
     def wait_for_topics(self) -> None:

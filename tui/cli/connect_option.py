@@ -27,8 +27,10 @@ def with_connect(target: ConnectionConfig, typed: str | None) -> ConnectionConfi
     if not typed:
         return target
     from ktui.adapters.common.web_address import parse_web_addresses
+    from ktui.tui.cli.guarded_clusters import for_health_check
 
     parsed = parse_web_addresses((typed,), "--kafka-connect: expected a URL such as http://connect:8083")
     known = {address.url: address for address in target.connect}
     addresses = tuple(worker if worker.login else known.get(worker.url, worker) for worker in parsed)
-    return replace(target, connect=addresses, connect_is_typed=True)
+    # The workers' traces can quote the records of a cluster that a profile masks.
+    return for_health_check(replace(target, connect=addresses, connect_is_typed=True))

@@ -16,7 +16,7 @@ from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.extras import requires_extra
 from ktui.adapters.common.relaunch import module_command
 from ktui.tui.cli.connect_option import with_connect
-from ktui.tui.cli.guarded_clusters import warn_of_unmasked_visitors
+from ktui.tui.cli.guarded_clusters import with_known_profiles
 from ktui.tui.cli.help_pages import CliCommand
 from ktui.tui.cli.options import (
     VIEWING_OPTIONS,
@@ -95,7 +95,7 @@ def serve(host: str, port: int, *, allow_remote: bool, public_url: str | None = 
         from ktui.tui.cli.web_server import ConsoleServer
     except ImportError:
         raise ConfigError(f"The web view {requires_extra('serve')}") from None
-    warn_of_unmasked_visitors(target)
+    with_known_profiles(target)  # With an invalid config file, no visitor's console would start.
     try:
         # The consoles inherit the environment. Passed as options, its values would override the profile.
         command = shlex.join(visitor_command(without_environment(connection | given)))

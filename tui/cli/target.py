@@ -154,7 +154,7 @@ def _target_with_profile(profile: Profile, given: dict[str, Any]) -> ConnectionC
             controller_client=None if overrides.controller_command_config else profile.controller_client,
         )
     )
-    return replace(
+    target = replace(
         base,
         bootstrap_servers=addresses.bootstrap_servers,
         bootstrap_controllers=addresses.bootstrap_controllers,
@@ -169,10 +169,16 @@ def _target_with_profile(profile: Profile, given: dict[str, Any]) -> ConnectionC
         live_log=base.live_log if given["live_log"] is None else overrides.live_log,
         is_read_only=overrides.is_read_only or (base.is_read_only and not overrides.allows_writes),
         allows_writes=overrides.allows_writes or base.allows_writes,
+        profile_allows_writes=base.allows_writes and not overrides.allows_writes,
         timeout_s=overrides.timeout_s,
         is_timeout_typed=overrides.is_timeout_typed,
         configs_from_brokers=overrides.configs_from_brokers or base.configs_from_brokers,
     )
+    if addresses is profile and overrides.via is None and (profile.bootstrap_servers or profile.zookeeper):
+        return target
+    from ktui.tui.profiles.safeguards import is_at_own_address
+
+    return target if is_at_own_address(target, profile) else replace(target, remember_cluster=None)
 
 
 def _override_args(given: dict[str, Any]) -> list[str]:

@@ -109,14 +109,9 @@ class ConsoleSettings:
         return self.recognized.name if self.recognized else self.name
 
     @property
-    def skips_safeguards(self) -> bool:
-        return self.recognized is not None and not self.recognized.is_enforced
-
-    @property
     def cluster_label(self) -> tuple[str, str | None]:
         """The name of the cluster in a dialog, and the remark after it."""
-        notes = (self.environment, "safeguards not active" if self.skips_safeguards else None)
-        return self.shown_name, ", ".join(filter(None, notes)) or None
+        return self.shown_name, self.environment or None
 
     @property
     def may_change(self) -> bool:

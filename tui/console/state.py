@@ -282,7 +282,6 @@ class ConsoleState:
             ),
             rates=self.rates,
             problems=self.problems.problems,
-            skips_safeguards=settings.skips_safeguards,
             width=width,
         )
 

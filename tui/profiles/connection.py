@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from dataclasses import replace
+from functools import partial
 from typing import TYPE_CHECKING
 
 from ktui.adapters.client.connections.config import ConnectionConfig
@@ -17,6 +18,8 @@ def profile_connection_config(profile: Profile) -> ConnectionConfig:
 
     Raises ConfigError if a setting or secret is unusable.
     """
+    from ktui.tui.profiles.remembered_clusters import remember_cluster  # Only needed with a profile.
+
     return ConnectionConfig(
         bootstrap_servers=profile.bootstrap_servers,
         bootstrap_controllers=profile.bootstrap_controllers,
@@ -36,6 +39,8 @@ def profile_connection_config(profile: Profile) -> ConnectionConfig:
         live_log=profile.live_log,
         is_read_only=profile.is_read_only,
         allows_writes=profile.allows_writes,
+        profile_allows_writes=profile.allows_writes,
+        remember_cluster=partial(remember_cluster, profile),
         protected_topics=profile.protected_topics,
         traffic_bytes_per_s=profile.traffic_bytes_per_s,
         metrics_urls=profile.metrics_urls,

@@ -89,8 +89,8 @@ class Profile:
     metrics_template: str | None = field(default=None, repr=False)
     discovers_zookeeper: bool = True
     configs_from_brokers: bool = False
-    enforces_safeguards: bool = False
-    """Whether the safeguards also apply to connections to `expect_cluster_id` that name no profile."""
+    enforces_safeguards: bool = True
+    """Whether the safeguards and masks also apply to other connections to the profile's cluster."""
 
     def security(self) -> Security | None:
         """Return the TLS and SASL settings from the `client` table, or None if there is no such table.
@@ -174,7 +174,7 @@ def parse_profile(name: str, table: ConfigTable, *, takes_inline_secrets: bool) 
         backfills=table.get_bool("backfill") is not False,
         discovers_zookeeper=table.get_bool("discover_zookeeper") is not False,
         configs_from_brokers=bool(table.get_bool("configs_from_brokers")),
-        enforces_safeguards=bool(table.get_bool("enforce_safeguards")),
+        enforces_safeguards=table.get_bool("enforce_safeguards") is not False,
         client=table.get_table("client"),
         controller_client=table.get_table("controller_client"),
         takes_inline_secrets=takes_inline_secrets,
@@ -187,8 +187,6 @@ def _validate_combinations(table: ConfigTable) -> None:
     """Raise ConfigError if a profile has no cluster address, or has settings that exclude each other."""
     if not any(table.values.get(name) for name in _ADDRESS_SETTINGS):
         raise table.error("", f"no cluster address. Set one of {', '.join(_ADDRESS_SETTINGS)}")
-    if table.values.get("enforce_safeguards") and not table.values.get("expect_cluster_id"):
-        raise table.error("enforce_safeguards", "requires expect_cluster_id, which `ktui status` shows")
     for first, second in (
         ("command_config", "client"),
         ("controller_command_config", "controller_client"),

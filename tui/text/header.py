@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from dataclasses import field, replace
+from dataclasses import replace
 from typing import Final
 
 from ktui.adapters.client.connections.config import is_production
@@ -57,7 +57,6 @@ class HeaderContext:
     verdict: HealthIndicator = CONNECTING
     rates: RatesSnapshot = EMPTY_RATES
     problems: Sequence[Problem] = ()
-    skips_safeguards: bool = field(default=False, kw_only=True)
     width: int = 0
     """The width of the header, or 0 if it is unknown."""
 
@@ -74,8 +73,6 @@ def header_segments(
     details_outage = may_detail and count_brokers_up(snapshot, around.problems) < len(snapshot.brokers)
     verdict = _verdict_segment(around.verdict, _MIN_OUTAGE_WIDTH if details_outage else _MIN_VERDICT_WIDTH)
     parts = [*_identity_segments(around, keeps_name=keeps_name), verdict]
-    if around.skips_safeguards:
-        parts.append(StatusSegment((TextRun("safeguards off", Tone.WARN),), grow_right=True))
     lock = _lock_indicator(around)
     if lock is not None:
         parts.append(StatusSegment((lock,), grow_right=True))

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from dataclasses import field, replace
 from typing import TYPE_CHECKING, Final
 
@@ -135,6 +135,12 @@ class ConnectionConfig:
     """Whether to always read topic configs from ZooKeeper-mode brokers, which can block them during an outage."""
     guarded_profiles: tuple[GuardedProfile, ...] = field(default=(), compare=False, repr=False)
     """The other profiles with safeguards whose cluster this may turn out to be."""
+    own_mask_rules: tuple[MaskRule, ...] = field(default=(), compare=False, repr=False)
+    """The masks that the connection had before those of `guarded_profiles` were added."""
+    profile_allows_writes: bool = field(default=False, compare=False, repr=False)
+    """Whether `allows_writes` comes only from the profile, and so does not unlock the clusters of others."""
+    remember_cluster: Callable[[str], None] | None = field(default=None, compare=False, repr=False)
+    """Saves the cluster ID for the profile. None unless the connection uses the profile's own address."""
 
     @property
     def has_metrics(self) -> bool:

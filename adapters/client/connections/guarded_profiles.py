@@ -1,4 +1,4 @@
-"""Recognizes the cluster of a profile with safeguards on a connection that does not use that profile."""
+"""Applies the safeguards and masks of a cluster's profiles to a connection that does not name them."""
 
 from __future__ import annotations
 
@@ -12,35 +12,45 @@ if TYPE_CHECKING:
 
 
 def recognize(target: ConnectionConfig, cluster_id: str | None) -> tuple[GuardedProfile, ...]:
-    """Return the profiles of this cluster, strictest first. An address counts only if an ID is missing."""
-    found = []
-    for profile in target.guarded_profiles:
-        if cluster_id and profile.cluster_id:
-            if profile.cluster_id == cluster_id:
-                found.append(profile)
-        elif profile.shares_address:
-            found.append(profile)
-    return tuple(sorted(found, key=lambda profile: (not profile.is_enforced, not profile.is_locked)))
+    """Return the profiles of this cluster, locked ones first."""
+    found = (profile for profile in target.guarded_profiles if profile.guards(cluster_id))
+    return tuple(sorted(found, key=lambda profile: not profile.is_locked))
+
+
+def added_safeguards(target: ConnectionConfig, cluster_id: str | None) -> tuple[GuardedProfile, ...]:
+    """Return the profiles of this cluster, each with only the safeguards that it adds to the connection's own."""
+    # A profile's `allow_writes` is meant for its own cluster.
+    is_unlocked = target.allows_writes and not target.profile_allows_writes
+    return tuple(
+        profile._replace(
+            is_read_only=profile.is_read_only and not (is_unlocked or target.is_read_only),
+            is_locked=profile.is_locked and not (is_unlocked or target.is_locked),
+            protected_topics=tuple(
+                one for one in profile.protected_topics if one not in target.protected_topics
+            ),
+        )
+        for profile in recognize(target, cluster_id)
+    )
 
 
 def with_masks(target: ConnectionConfig, cluster_id: str | None) -> ConnectionConfig:
-    """Return the target with the masks that are enforced on this cluster. While its ID is unknown, all of them are."""
-    enforced = [profile for profile in target.guarded_profiles if profile.is_enforced]
-    if not enforced:  # Only a target without a profile, and so without masks of its own, has any.
+    """Return the target with its own masks and this cluster's. While the ID is unknown, it has every profile's."""
+    if not target.guarded_profiles:
         return target
-    rules = (rule for one in enforced if cluster_id in (None, one.cluster_id) for rule in one.mask_rules)
+    profiles = target.guarded_profiles if cluster_id is None else recognize(target, cluster_id)
+    rules = (*target.own_mask_rules, *(rule for profile in profiles for rule in profile.mask_rules))
     return replace(target, mask_rules=tuple(dict.fromkeys(rules)))
 
 
 def with_safeguards(target: ConnectionConfig, cluster_id: str | None) -> ConnectionConfig:
-    """Return the target with the combined safeguards of the profiles that are enforced on this cluster."""
+    """Return the target with the combined safeguards and masks of this cluster's profiles."""
     target = with_masks(target, cluster_id)
-    for profile in recognize(target, cluster_id):
-        if profile.is_enforced:
-            target = replace(
-                target,
-                environment=profile.environment if profile.is_locked else target.environment,
-                is_read_only=target.is_read_only or (profile.is_read_only and not target.allows_writes),
-                protected_topics=tuple(dict.fromkeys((*target.protected_topics, *profile.protected_topics))),
-            )
+    for profile in added_safeguards(target, cluster_id):
+        if profile.is_locked:
+            target = replace(target, environment=profile.environment, allows_writes=False)
+        target = replace(
+            target,
+            is_read_only=target.is_read_only or profile.is_read_only,
+            protected_topics=tuple(dict.fromkeys((*target.protected_topics, *profile.protected_topics))),
+        )
     return target

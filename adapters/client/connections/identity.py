@@ -35,9 +35,17 @@ class ClusterIdentity:
     """
 
     def __init__(
-        self, read_id: ReadClusterId, expected: str | None = None, *, early_request: RawRequest | None = None
+        self,
+        read_id: ReadClusterId,
+        expected: str | None = None,
+        *,
+        early_request: RawRequest | None = None,
+        on_verified: Callable[[str], None] | None = None,
     ) -> None:
         self._read_id = read_id
+        self._on_verified = on_verified
+        """Called with the ID when the first connection has confirmed it."""
+        self._reported_id: str | None = None
         self.early_request = early_request
         """The request of `read_id` in a version that nearly all brokers support, so that it needs no negotiation."""
         self.last_metadata: tuple[int, bytes] | None = None
@@ -69,7 +77,9 @@ class ClusterIdentity:
 
         Pools that keep the old identity, as running tails do, stay with the old cluster.
         """
-        successor = ClusterIdentity(self._read_id, early_request=self.early_request)
+        successor = ClusterIdentity(
+            self._read_id, early_request=self.early_request, on_verified=self._on_verified
+        )
         successor.pin(cluster_id)
         return successor
 
@@ -102,6 +112,9 @@ class ClusterIdentity:
         else:
             self.mismatches[address] = mismatch
             raise mismatch
+        if self._on_verified is not None and found != self._reported_id:
+            self._reported_id = found
+            self._on_verified(found)
 
     async def _request_cluster_id(self, link: _DirectLink, deadline: float) -> str | None:
         """Return the cluster ID that the node reports, if any. Raises ConnectError if the request fails."""

@@ -54,7 +54,12 @@ def verified_pool(target: ConnectionConfig) -> BrokerPool:
     """Return a pool for the target's brokers that verifies the cluster id of every connection. Raises ConfigError."""
     body = encode_metadata(_COMMON_VERSION, [])
     early_request = RawRequest(ApiKey.METADATA, _COMMON_VERSION, body, is_flexible=False)
-    identity = ClusterIdentity(read_cluster_id, target.expect_cluster_id, early_request=early_request)
+    identity = ClusterIdentity(
+        read_cluster_id,
+        target.expect_cluster_id,
+        early_request=early_request,
+        on_verified=target.remember_cluster,
+    )
     return BrokerPool(
         target.bootstrap_servers,
         target.security_for_brokers(),

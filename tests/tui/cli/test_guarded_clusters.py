@@ -1,30 +1,39 @@
-"""A profile's cluster is recognized, and can be guarded, on connections that do not name the profile."""
+"""A profile's cluster is recognized, and guarded, on connections that do not name the profile."""
 
 from __future__ import annotations
 
 import json
 import os
+import re
 from contextlib import nullcontext
 from dataclasses import replace
+from unittest.mock import AsyncMock
 
+import click
 import pytest
 
 from ktui.adapters.changes.guard import GuardName
 from ktui.adapters.changes.topic_spec import DeleteTopic
 from ktui.adapters.client.connections.config import ConnectionConfig
-from ktui.adapters.client.connections.guarded_profiles import recognize
+from ktui.adapters.client.connections.guarded_profiles import recognize, with_masks, with_safeguards
 from ktui.adapters.common.addresses import parse_addresses
 from ktui.adapters.common.decoded_text import RecordPart
-from ktui.adapters.common.errors import ConfigError, GuardError
+from ktui.adapters.common.errors import ConfigError, GuardError, NoResponseError
+from ktui.adapters.common.masking import MaskRule, Masks
+from ktui.adapters.common.state_directory import default_state_directory, write_private
+from ktui.adapters.connectors.clusters import create_workers
+from ktui.adapters.connectors.model import Connector
 from ktui.adapters.live import diagnostics
 from ktui.adapters.live.problem_detector import ProblemDetector
 from ktui.adapters.live.state_publisher import ClusterState
 from ktui.tui.actions.page_stack import Location
 from ktui.tui.application import startup_preview
 from ktui.tui.cli.cluster.doctor import _check_brokers
+from ktui.tui.cli.connect_option import with_connect
 from ktui.tui.cli.console import run_console
-from ktui.tui.cli.guarded_clusters import for_reading, with_known_profiles
-from ktui.tui.profiles.config import config_path, read_config
+from ktui.tui.cli.guarded_clusters import for_health_check, with_known_profiles
+from ktui.tui.cli.options import connection_options
+from ktui.tui.profiles.config import config_path
 from ktui.tui.tty.charset import Charset
 from tests.adapters.changes.examples import EXAMPLES
 from tests.adapters.changes.fake_admin import FakeAdmin
@@ -34,7 +43,7 @@ from tests.tui.cli.changes.change_runner import executor_for
 from tests.tui.harness import console
 
 ID = 'expect_cluster_id = "cluster-a"\n'
-ENFORCED = f"{ID}enforce_safeguards = true\n"
+OPTED_OUT = f"{ID}enforce_safeguards = false\n"
 PRODUCTION = 'environment = "production"\n'
 PROTECTED = 'protected_topics = ["ord*"]\n'
 MASKED = "masks = { orders = true }\n"
@@ -64,37 +73,39 @@ def target_with(*profiles: str, at: str = "127.0.0.1:1", **options) -> Connectio
         (ID, {}, "cluster-a", False),
         (PROTECTED, {"at": "B.invalid:1"}, "cluster-a", True),
         (PROTECTED, {"at": "b.invalid:2"}, "cluster-a", False),
-        (PROTECTED, {}, "cluster-a", False),
-        (PROTECTED, {"zookeeper": "z.invalid:2181/a"}, "cluster-a", True),
-        (PROTECTED, {"zookeeper": "z.invalid:2181/b"}, "cluster-a", False),
+        (PROTECTED, {}, "cluster-a", True),
+        (PROTECTED, {"at": "localhost:1"}, "cluster-a", True),
+        (PROTECTED + 'via = "ssh:bastion"', {}, "cluster-a", False),
+        (OPTED_OUT + PRODUCTION, {}, "cluster-a", False),
+        (PROTECTED, {"at": "127.0.0.1:2", "zookeeper": "z.invalid:2181/a"}, "cluster-a", True),
+        (PROTECTED, {"at": "127.0.0.1:2", "zookeeper": "z.invalid:2181/b"}, "cluster-a", False),
         (ID + PRODUCTION, {"name": "p0"}, "cluster-a", False),
         (ID + PRODUCTION, {"name": "p1"}, "cluster-a", False),
         (ID + PRODUCTION, {"name": "p1", "at": "127.0.0.1:2"}, "cluster-a", True),
     ],
 )
-def test_cluster_is_recognized_by_its_id_or_else_a_remote_address(
-    profile, options, cluster_id, is_recognized
-):
+def test_cluster_is_recognized_by_its_id_or_else_its_address(profile, options, cluster_id, is_recognized):
     assert bool(recognize(target_with(profile, "", **options), cluster_id)) is is_recognized
 
 
 @pytest.mark.parametrize(
     ("profiles", "options", "guards"),
     [
-        ([ID + PRODUCTION + PROTECTED], {}, []),
-        ([ENFORCED + PRODUCTION, ENFORCED + PROTECTED], {}, [GuardName.LOCKED, GuardName.PROTECTED]),
-        ([ENFORCED + PRODUCTION + PROTECTED], {"allows_writes": True}, [GuardName.PROTECTED]),
-        ([ENFORCED + "read_only = true"], {}, [GuardName.READ_ONLY]),
-        ([ENFORCED + "read_only = true"], {"allows_writes": True}, []),
-        ([ENFORCED.replace("-a", "-b") + PRODUCTION, ID + MASKED], {}, []),
-        ([ENFORCED + PRODUCTION, ""], {"name": "p1", "at": "127.0.0.1:2"}, []),
+        ([OPTED_OUT + PRODUCTION + PROTECTED], {}, []),
+        ([ID + PRODUCTION, ID + PROTECTED], {}, [GuardName.LOCKED, GuardName.PROTECTED]),
+        ([ID + PRODUCTION + PROTECTED], {"allows_writes": True}, [GuardName.PROTECTED]),
+        ([ID + "read_only = true"], {}, [GuardName.READ_ONLY]),
+        ([ID + "read_only = true"], {"allows_writes": True}, []),
+        ([ID.replace("-a", "-b") + PRODUCTION, ID + MASKED], {}, []),
+        ([ID + PRODUCTION, ""], {"name": "p1", "at": "127.0.0.1:2"}, [GuardName.LOCKED]),
+        ([ID + "read_only = true", ID], {"name": "p1"}, []),
     ],
 )
 async def test_only_enforced_safeguards_refuse_a_change(profiles, options, guards, tmp_path):
     EXAMPLES["delete-topic"].prepare(admin := FakeAdmin())
     executor = executor_for(admin, target_with(*profiles, **options), tmp_path)
     plan = await executor.plan(DeleteTopic("orders"))
-    assert plan.profile_notices
+    assert all(re.search(r"[Pp]rofile p\d.*connect with a profile", one.sentence) for one in plan.refusals)
     assert [refusal.guard for refusal in plan.refusals] == guards
     with pytest.raises(GuardError) if guards else nullcontext():
         await executor.apply(replace(plan, refusals=()), typed="orders")
@@ -104,59 +115,137 @@ async def test_only_enforced_safeguards_refuse_a_change(profiles, options, guard
 @pytest.mark.parametrize(("cluster", "expected"), [(ID, "p0"), (ID.replace("-a", "-b"), None)])
 async def test_audit_log_names_the_recognized_profile(cluster, expected, tmp_path):
     EXAMPLES["delete-topic"].prepare(admin := FakeAdmin())
-    executor = executor_for(admin, target_with(cluster + PRODUCTION), tmp_path)
+    executor = executor_for(admin, target_with(cluster + PRODUCTION, allows_writes=True), tmp_path)
     await executor.apply(await executor.plan(DeleteTopic("orders")), typed="orders")
     lines = (tmp_path / "audit.jsonl").read_text().splitlines()
     assert [json.loads(line)["cluster"] for line in lines] == [expected] * 2
 
 
-@pytest.mark.parametrize(("profile", "state"), [(ID, "not active"), (ENFORCED, "safeguards apply")])
-async def test_doctor_names_the_recognized_profile(profile, state, monkeypatch):
+async def test_doctor_names_the_recognized_profile(monkeypatch):
     async def diagnose(*_):
         yield diagnostics.ClusterPermissionsCheck("cluster-a", 1, None, "timed out")
 
     monkeypatch.setattr(diagnostics, "diagnose_cluster", diagnose)
-    target, lines = ConnectionConfig(target_with(profile + PRODUCTION).bootstrap_servers), []
+    target, lines = ConnectionConfig(target_with(ID + PRODUCTION).bootstrap_servers), []
     await _check_brokers(target, lines.append, retry_zookeeper=False)
-    assert any("p0" in line and state in line for line in lines)
+    assert any("p0" in line and "safeguards apply" in line for line in lines)
 
 
 @pytest.mark.parametrize(
-    ("profile", "cluster_id", "topics", "masks", "warnings"),
+    ("profile", "cluster_id", "topics"),
     [
-        (ENFORCED, "cluster-a", "orders", 1, 0),
-        (ENFORCED, None, "orders", 1, 0),
-        (ENFORCED, "other", "orders", 0, 0),
-        (ID, "cluster-a", "users,orders", 0, 1),
-        (ID, "cluster-a", "ord*", 0, 1),
-        (ID, "cluster-a", "users", 0, 0),
+        (ID, "cluster-a", ["own", "orders"]),
+        (ID, None, ["own", "orders"]),
+        (ID, "other", ["own"]),
+        (OPTED_OUT, "cluster-a", ["own"]),
     ],
 )
-def test_reader_gets_the_masks_or_a_warning(profile, cluster_id, topics, masks, warnings):
-    warned = []
-    target = for_reading(target_with(profile + MASKED), cluster_id, topics, warned.append)
-    assert (len(target.mask_rules), len(warned)) == (masks, warnings)
+def test_reader_gets_the_masks_of_the_cluster_beside_its_own(profile, cluster_id, topics):
+    target = target_with(profile + MASKED, mask_rules=(MaskRule("own"),))
+    target = with_masks(with_masks(target, "earlier"), cluster_id)
+    assert [rule.topic for rule in target.mask_rules] == topics
 
 
-def test_enforcement_without_a_cluster_id_breaks_the_file_but_not_the_connection(capsys):
-    assert target_with(PRODUCTION + "enforce_safeguards = true").guarded_profiles == ()
-    assert "expect_cluster_id" in capsys.readouterr().err
-    with pytest.raises(ConfigError):
-        read_config()
+def test_invalid_file_stops_changes_and_reads_but_only_masks_a_health_check():
+    with pytest.raises(ConfigError, match=r"colour.*Fix the file"):
+        target_with(PRODUCTION, "colour = 1")
+    masks = Masks(for_health_check(ConnectionConfig()).mask_rules)
+    assert all(masks.rules_for("any", part) for part in (RecordPart.KEY, RecordPart.VALUE))
 
 
-@pytest.mark.parametrize(("profile", "state"), [(ID, "safeguards off"), (ENFORCED, "locked")])
-async def test_header_names_the_profile_and_the_state_of_its_safeguards(profile, state):
-    async with console(
-        replace(small(), cluster_id="cluster-a"), target=target_with(profile + PRODUCTION)
-    ) as ui:
-        header = ui.text.splitlines()[0]
-        assert ("p0" in header, "prod" in header.lower(), state in header) == (True, True, True)
-        assert ("not active" in ui.app.state.settings.cluster_label[1]) is (profile == ID)
+def from_options(*words: str) -> ConnectionConfig:
+    """Return the target that a command with these options gets."""
+    command = click.command()(connection_options(lambda target: with_known_profiles(target)))
+    return command.main(words, standalone_mode=False)
+
+
+def is_guarded(cluster_id: str, at: str = "elsewhere.invalid:1") -> bool:
+    return bool(recognize(from_options("-b", at), cluster_id))
+
+
+def test_profile_protects_every_cluster_that_it_has_led_to_until_it_expects_one():
+    target_with(PRODUCTION)
+    assert (is_guarded("a"), is_guarded("a", "127.0.0.1:1")) == (False, True)
+    from_options("-p", "p0").remember_cluster("a")
+    assert (is_guarded("a"), is_guarded("new", "127.0.0.1:1")) == (True, False)
+    from_options("-p", "p0").remember_cluster("b")
+    assert (is_guarded("a"), is_guarded("b")) == (True, True)
+    target_with(PRODUCTION + 'expect_cluster_id = "b"')
+    assert (is_guarded("a"), is_guarded("b")) == (False, True)
+    from_options("-p", "p0").remember_cluster("b")
+    target_with(PRODUCTION)
+    assert (is_guarded("a"), is_guarded("b")) == (False, True)
+
+
+def test_edited_address_is_protected_before_the_profile_connects_to_it():
+    target_with(PRODUCTION)
+    from_options("-p", "p0").remember_cluster("a")
+    config_path().write_text(f'[profiles.p0]\nbootstrap_servers = "new.invalid:1"\n{PRODUCTION}')
+    assert (is_guarded("a"), is_guarded("b", "new.invalid:1"), is_guarded("b")) == (True, True, False)
 
 
 @pytest.mark.parametrize(
-    ("profile", "cluster_id"), [(ID, "cluster-a"), (ENFORCED, "cluster-a"), (ENFORCED, "other")]
+    ("text", "is_known"),
+    [
+        (
+            '{"format": 1, "cluster_ids": ["a"], "addresses": ["127.0.0.1:1", "b.invalid:1", "z.invalid/a"]}',
+            True,
+        ),
+        ('{"format": 1, "cluster_ids": [["a"]], "addresses": []}', False),
+        ("{", False),
+    ],
+)
+def test_format_1_is_read_and_a_damaged_file_leaves_the_address(text, is_known):
+    target_with(PRODUCTION)
+    write_private(default_state_directory() / "profiles" / "p0.json", text.encode())
+    assert (is_guarded("a"), is_guarded("other", "127.0.0.1:1")) == (is_known, not is_known)
+
+
+@pytest.mark.parametrize(
+    ("words", "is_own"),
+    [
+        ((), True),
+        (("-b", "localhost:1"), True),
+        (("-b", "127.0.0.1:2"), False),
+    ],
+)
+def test_profile_remembers_and_keeps_its_own_rules_only_at_its_own_address(words, is_own):
+    target_with(ID + PRODUCTION, "allow_writes = true")
+    target = from_options("-p", "p1", *words)
+    assert (target.remember_cluster is not None) is is_own
+    assert with_safeguards(target, "cluster-a").is_locked is not is_own
+    assert not with_safeguards(from_options("-p", "p1", *words, "--allow-writes"), "cluster-a").is_locked
+
+
+@pytest.mark.parametrize(
+    ("url", "is_locked"), [("http://Registry.invalid/", True), ("http://other.invalid", False)]
+)
+def test_registry_of_a_profile_is_guarded_without_a_cluster_address(url, is_locked):
+    target_with(PRODUCTION + 'schema_registry = "http://registry.invalid"')
+    assert with_safeguards(with_known_profiles(ConnectionConfig(), url), None).is_locked is is_locked
+
+
+@pytest.mark.parametrize(
+    ("reported", "is_shown"),
+    [("cluster-a", False), (None, False), (NoResponseError("down"), False), ("other", True)],
+)
+async def test_connector_trace_has_the_masks_of_the_cluster_of_its_worker(reported, is_shown, monkeypatch):
+    failed = Connector("sink", "sink", "FAILED", "worker", trace="java.lang.NumberFormatException: 4111")
+    target_with(ID + MASKED)
+    (worker,) = create_workers(with_connect(ConnectionConfig(), "http://127.0.0.1:1"))
+    monkeypatch.setattr(worker, "_fetch_all", lambda: (failed,))
+    monkeypatch.setattr(worker, "cluster_id", AsyncMock(side_effect=[reported]))
+    assert ("4111" in (await worker.connectors())[0].trace) is is_shown
+
+
+async def test_header_names_the_profile_and_its_lock():
+    async with console(replace(small(), cluster_id="cluster-a"), target=target_with(ID + PRODUCTION)) as ui:
+        header = ui.text.splitlines()[0]
+        assert ("p0" in header, "prod" in header.lower(), "locked" in header) == (True, True, True)
+
+
+@pytest.mark.parametrize(
+    ("profile", "cluster_id"), [(OPTED_OUT, "cluster-a"), (ID, "cluster-a"), (ID, "other")]
 )
 async def test_startup_preview_has_the_same_header_as_the_console(profile, cluster_id, monkeypatch):
     target, snapshot = target_with(profile + PRODUCTION), replace(small(), cluster_id=cluster_id)
@@ -172,7 +261,7 @@ async def test_startup_preview_has_the_same_header_as_the_console(profile, clust
 
 
 async def test_open_records_screen_follows_the_masks_of_the_cluster_that_responds():
-    target = target_with(ENFORCED + MASKED)
+    target = target_with(ID + MASKED)
     async with console(target=target, mask_rules=target.mask_rules, linked=Location("tail", "orders")) as ui:
 
         def is_masked() -> bool:
@@ -186,7 +275,8 @@ async def test_open_records_screen_follows_the_masks_of_the_cluster_that_respond
 
 
 def test_broken_file_gives_a_visitor_no_unmasked_console(monkeypatch):
-    target = target_with(ENFORCED + MASKED + "[")
+    target = target_with(ID + MASKED)
+    config_path().write_text("[")
     monkeypatch.setattr("ktui.tui.tty.terminal.is_served", lambda: True)
     monkeypatch.setattr("ktui.tui.tty.terminal.unsupported_terminal_reason", lambda: None)
     monkeypatch.setattr("ktui.tui.tty.terminal.prepare", pytest.fail)

@@ -9,6 +9,7 @@ from unittest.mock import Mock
 
 import pytest
 
+from ktui.adapters.common.errors import ConfigError
 from ktui.tui.cli.console import exit_console
 from ktui.tui.cli.root import command_line
 from ktui.tui.cli.serve import serve, visitor_command
@@ -74,25 +75,12 @@ def test_served_console_exits_129_without_an_error_report_on_a_broken_pipe(
         exit_console(Mock(failure=error), Mock())
 
 
-@pytest.mark.parametrize(
-    ("setting", "options", "warns"),
-    [
-        ("", "-b 127.0.0.1:1", True),
-        ("", "-b 127.0.0.1:1 --expect-cluster-id abc", True),
-        ("", "-b 127.0.0.1:1 --expect-cluster-id other", False),
-        ("", "-p prod", False),
-        ("enforce_safeguards = true", "-b 127.0.0.1:1", False),
-    ],
-)
-def test_serve_warns_if_visitors_may_bypass_masks(setting, options, warns, tmp_path, monkeypatch, capsys):
+def test_serve_does_not_start_with_an_invalid_config_file(tmp_path, monkeypatch):
     pytest.importorskip("textual_serve")
     (tmp_path / "ktui").mkdir()
-    (tmp_path / "ktui" / "config.toml").write_text(
-        '[profiles.prod]\nbootstrap_servers = "127.0.0.1:1"\nexpect_cluster_id = "abc"\n'
-        f"masks = {{ orders = true }}\n{setting}"
-    )
+    (tmp_path / "ktui" / "config.toml").write_text("[")
     monkeypatch.setenv("XDG_CONFIG_HOME", str(tmp_path))
     monkeypatch.setattr(sys, "stdin", sys.stdin)
     monkeypatch.setattr("ktui.tui.cli.web_server.ConsoleServer.serve", lambda _: None)
-    serve.main(options.split(), standalone_mode=False)
-    assert ("--profile prod" in capsys.readouterr().err) is warns
+    with pytest.raises(ConfigError, match=r"config\.toml"):
+        serve.main(["-b", "127.0.0.1:1"], standalone_mode=False)

@@ -93,9 +93,7 @@ def test_header_keeps_the_cluster_the_badge_the_lock_and_the_fact_with_long_name
 
 
 @pytest.mark.parametrize("name", ["127.0.0.1:39211", "payments-platform-eu-west-1"])
-@pytest.mark.parametrize(
-    ("safeguards", "is_tailing"), list(product(["", "locked", "safeguards off"], [False, True]))
-)
+@pytest.mark.parametrize(("safeguards", "is_tailing"), list(product(["", "locked"], [False, True])))
 def test_header_keeps_the_impact_of_an_outage_beside_other_indicators(
     name: str, safeguards: str, is_tailing: bool
 ) -> None:
@@ -106,7 +104,6 @@ def test_header_keeps_the_impact_of_an_outage_beside_other_indicators(
         is_locked=safeguards == "locked",
         age=age_line(0.1, 1.0),
         verdict=health_verdict(snapshot, ProblemDetector().check(snapshot, now=NOW)),
-        skips_safeguards=safeguards == "safeguards off",
     )
     tail = [StatusSegment(text_line("tailing"), grow_right=True)] * is_tailing
     for width in range(80, 130):

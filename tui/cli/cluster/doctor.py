@@ -179,7 +179,7 @@ async def _check_brokers(
     from ktui.tui.cli.cluster.doctor_profile import mapping_lines
     from ktui.tui.cli.cluster.doctor_text import finding_lines
     from ktui.tui.cli.cluster.doctor_topics import check_topics
-    from ktui.tui.cli.guarded_clusters import with_known_profiles
+    from ktui.tui.cli.guarded_clusters import for_health_check
 
     findings = []
     async for finding in diagnose_cluster(target, cluster_id):
@@ -187,7 +187,7 @@ async def _check_brokers(
         for line in finding_lines(finding, is_coloured=supports_colour()):
             emit(line)
         if isinstance(finding, ClusterPermissionsCheck) and finding.cluster_id is not None:
-            for profile in recognize(with_known_profiles(target), finding.cluster_id):
+            for profile in recognize(for_health_check(target), finding.cluster_id):
                 emit(f"  {'profile':<10} {profile.notice}")
             has_zookeeper_failed = target.zookeeper is not None and cluster_id is None
             _report_withheld(finding.cluster_id, emit, retry=retry_zookeeper and not has_zookeeper_failed)

@@ -6,13 +6,14 @@ from collections.abc import Iterator
 from typing import Any, Final
 
 from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.connections.guarded_profiles import with_masks
 from ktui.adapters.dlq.causes import CauseCount, CauseCounter, CauseReport
 from ktui.adapters.live.oneshot import open_cluster
 from ktui.adapters.polling.scope import BROKERS
 from ktui.tui.cli.cluster.status_json import iso_timestamp
 from ktui.tui.cli.csv_output import print_csv
 from ktui.tui.cli.exits import ExitCode, print_error
-from ktui.tui.cli.guarded_clusters import for_reading, with_known_profiles
+from ktui.tui.cli.guarded_clusters import with_known_profiles
 from ktui.tui.cli.printing import print_json, print_lines
 from ktui.tui.cli.text_table import table_lines
 from ktui.tui.text.dlq import cause_text
@@ -25,11 +26,12 @@ _CSV_COLUMNS: Final = ("id", "count", "sent_back", "topic", "first", "last", "ex
 
 async def list_causes(target: ConnectionConfig, topic: str, *, as_json: bool, as_csv: bool = False) -> int:
     """Count the records in a dead-letter topic by cause, and print the causes, most frequent first."""
+    target = with_known_profiles(target)
     async with open_cluster(target, scope=BROKERS) as cluster:
         await cluster.snapshot()
         executor = cluster.operator
         identity = await executor.admin.identity()
-        masks = for_reading(with_known_profiles(target), identity.cluster_id, topic).mask_rules
+        masks = with_masks(target, identity.cluster_id).mask_rules
         causes = await CauseCounter(topic, masks).step(
             executor.admin, executor.state_directory, identity.cluster_id
         )

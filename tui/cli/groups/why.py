@@ -21,7 +21,7 @@ from ktui.adapters.records.encoding.encoder import bytes_to_json
 from ktui.tui.cli.exits import ExitCode, print_error
 from ktui.tui.cli.fitting.prose import wrap
 from ktui.tui.cli.fitting.width import output_width
-from ktui.tui.cli.guarded_clusters import with_known_profiles
+from ktui.tui.cli.guarded_clusters import for_health_check
 from ktui.tui.cli.printing import print_json, print_text
 from ktui.tui.text.formats import age
 from ktui.tui.text.internal_topics import no_groups_reason
@@ -54,7 +54,7 @@ async def diagnose_group(target: ConnectionConfig, name: str, *, most_s: float |
         facts = await inspection.until_settled(
             longest_s, waits=lambda: print_error(f"note: watching the group for up to {age(longest_s)}")
         )
-    target = with_masks(with_known_profiles(target), snapshot.cluster_id)
+    target = with_masks(for_health_check(target), snapshot.cluster_id)
     findings = without_masked_keys(diagnose_lag(facts), Masks(target.mask_rules))
     if as_json:
         print_json(diagnosis_document(facts, findings))

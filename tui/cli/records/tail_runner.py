@@ -164,7 +164,7 @@ async def tail_topic(
     engine: ActiveTail | None = None
     output, columns = AsyncStdout(), tail_text.MultiTopicColumns() if is_search else None
     progress = SearchProgress(is_wanted=not as_json, as_json=as_json)
-    target = await settle_masks(brokers, spec.topic, progress.report)
+    target = await settle_masks(brokers)
     decoder = _create_decoder(target, spec.topic, _output_formats(spec, fields, as_json=as_json))
     line = _record_formatter(decoder, columns, as_json=as_json, key_form=key_form)
     printer = _RecordPrinter(output, line, decoder).with_fields(fields, as_json=as_json, as_csv=as_csv)
@@ -215,7 +215,7 @@ async def query_topic(
     from ktui.tui.cli.records.decoding import create_decoder
 
     brokers, progress = _begin(target, spec, as_json=as_json), SearchProgress(is_wanted=not as_json)
-    target = await settle_masks(brokers, spec.topic)
+    target = await settle_masks(brokers)
     decoder = create_decoder(target, _output_formats(spec, fields, as_json=as_json))
     columns = tail_text.MultiTopicColumns() if is_multi_topic(spec.topic) else None
     line = _record_formatter(decoder, columns, as_json=as_json, key_form=key_form)

@@ -21,6 +21,7 @@ from ktui.adapters.changes.operations.restore_topic import RestoreTopicOperation
 from ktui.adapters.changes.plan import ChangeOutcome, ChangePlan
 from ktui.adapters.changes.restores.request import RestoreTopic
 from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.connections.guarded_profiles import with_masks
 from ktui.adapters.live.oneshot import open_cluster
 from ktui.adapters.parsing.timestamps import InvalidTimeError, parse_timestamp_ms
 from ktui.adapters.polling.scope import CHANGE
@@ -28,7 +29,7 @@ from ktui.tui.cli.changes.change_command import parse_field_values
 from ktui.tui.cli.changes.change_progress import apply_with_progress, terminal_progress
 from ktui.tui.cli.changes.run_change import obtain_confirmation, print_plan_notes, report_outcome
 from ktui.tui.cli.exits import ExitCode, print_error, print_note, run_command
-from ktui.tui.cli.guarded_clusters import for_reading, with_known_profiles
+from ktui.tui.cli.guarded_clusters import with_known_profiles
 from ktui.tui.cli.printing import print_change_result, print_lines, print_text
 from ktui.tui.text.backups import backup_summary
 from ktui.tui.text.formats import percent
@@ -56,11 +57,12 @@ def run_backup_command(target: ConnectionConfig, given: dict[str, Any]) -> None:
 
 
 async def _back_up(target: ConnectionConfig, name: str, options: BackupOptions, *, as_json: bool) -> int:
+    target = with_known_profiles(target)
     check_destination(options.path)
     async with open_cluster(target, scope=CHANGE) as cluster:
         await cluster.wait_until_reachable()
         cluster_id = (await cluster.operator.admin.identity()).cluster_id
-        target = for_reading(with_known_profiles(target), cluster_id, name)
+        target = with_masks(target, cluster_id)
         options = replace(options, mask_rules=target.mask_rules)
         last_attempt = last_backup(cluster_id, name)
         if reminder := last_attempt.reminder():

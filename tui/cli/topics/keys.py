@@ -63,7 +63,7 @@ async def show_keys(
 ) -> int:
     """Sample a topic, print its most frequent keys and the sample's statistics, and return the exit code."""
     brokers = create_broker_lookup(target)
-    decoder = create_decoder(await settle_masks(brokers, name))
+    decoder = create_decoder(await settle_masks(brokers))
     stats = await _sample(
         brokers, name, SampleLimits(records, seconds=TIMEOUTS_PER_SAMPLE * target.timeout_s)
     )
