@@ -93,8 +93,8 @@ def _encode_groups(newest_first: Iterable[EventGroup]) -> Iterable[_SavedGroup]:
         size = min(group.size, MAX_GROUP_ENTRIES, max(room, 1))
         room -= size
         yield _SavedGroup(
-            cause=group.head and _encode_entry(group.head),
-            back=group.back and _encode_entry(group.back),
+            cause=None if group.head is None else _encode_entry(group.head),
+            back=None if group.back is None else _encode_entry(group.back),
             entries=[_encode_entry(group.entry(index)) for index in range(size)],
             counts=dict(group.counts),
             dropped=group.dropped + group.size - size,
