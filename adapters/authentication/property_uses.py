@@ -61,6 +61,7 @@ _RESTRICTIONS: Final = _names(
 )
 _APPLIED: Final = _names("""
     security.protocol client.rack config.providers* ssl.endpoint.identification.algorithm ssl.key.password
+    (schema.registry|kafka.connect).ssl.endpoint.identification.algorithm
     ssl.truststore.(location|password|type|certificates)
     ssl.keystore.(location|password|type|alias|key|certificate.chain)
     sasl.(mechanism|jaas.config|username|password) sasl.kerberos.(service.name|keytab|principal)

@@ -105,6 +105,10 @@ class KerberosLogin:
     mechanism: Mechanism = Mechanism.GSSAPI
 
 
+REGISTRY_HOST_CHECK: Final = "schema.registry.ssl.endpoint.identification.algorithm"
+CONNECT_HOST_CHECK: Final = "kafka.connect.ssl.endpoint.identification.algorithm"
+
+
 @frozen
 class TlsSettings:
     """The trusted CAs and the client certificate, in PEM. Without `trusted`, the system's CAs are used."""
@@ -124,6 +128,8 @@ class TlsSettings:
     key_choice: str = ""
     """A phrase that says which key was chosen from a keystore that has several, or an empty string."""
     restrictions: TlsRestrictions | None = field(default=None, kw_only=True, repr=False)
+    disabled_host_checks: frozenset[str] = field(default=frozenset(), kw_only=True, repr=False)
+    """Those of `REGISTRY_HOST_CHECK` and `CONNECT_HOST_CHECK` that are set to an empty value."""
 
 
 @frozen

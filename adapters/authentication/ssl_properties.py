@@ -15,7 +15,7 @@ from ktui.adapters.authentication.key_stores import (
 )
 from ktui.adapters.authentication.property_aliases import SYSTEM_CAS
 from ktui.adapters.authentication.property_values import PropertyValues
-from ktui.adapters.authentication.security import TlsSettings
+from ktui.adapters.authentication.security import CONNECT_HOST_CHECK, REGISTRY_HOST_CHECK, TlsSettings
 from ktui.adapters.authentication.tls_restrictions import parse_restrictions
 from ktui.adapters.common.secret import Secret
 
@@ -48,6 +48,9 @@ def parse_tls_settings(properties: PropertyValues) -> TlsSettings:
         source=properties.what,
         reread=partial(reload_tls_settings, properties),
         restrictions=parse_restrictions(properties.text),
+        disabled_host_checks=frozenset(
+            filter(properties.is_empty, (REGISTRY_HOST_CHECK, CONNECT_HOST_CHECK))
+        ),
     )
 
 

@@ -52,7 +52,9 @@ def create_https_context(settings: TlsSettings | None) -> ssl.SSLContext | None:
     if settings is None:
         return None
     context = create_ssl_context(settings)
-    context.load_default_certs()
+    # Without the hostname check, anyone with a certificate from a public CA could pose as the service.
+    if settings.checks_host_name:
+        context.load_default_certs()
     return context
 
 

@@ -38,7 +38,7 @@ def create_workers(target: ConnectionConfig) -> tuple[ConnectWorker, ...]:
     """Create a client for each configured Connect worker. Raises ConfigError if none is configured."""
     if not target.connect:
         raise ConfigError(NO_ADDRESS)
-    tls = target.trust(*(address.url for address in target.connect))
+    tls = target.connect_trust()
     needs_option = target.connect_is_typed or len(target.connect) > 1
     return tuple(
         ConnectWorker(

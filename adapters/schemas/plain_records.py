@@ -46,7 +46,7 @@ async def look_up_schemas(target: ConnectionConfig, topic: str) -> TopicSchemas:
         return TopicSchemas()
     found, shown_url, failure = [], "", ""
     try:
-        registry = RegistryClient(url, _LOOKUP_TIMEOUT_S, target.via, target.trust(url))
+        registry = RegistryClient(url, _LOOKUP_TIMEOUT_S, target.via, target.registry_trust(url))
         shown_url = registry.url
         async with asyncio.timeout(_LOOKUP_TIMEOUT_S):
             for part in (RecordPart.VALUE, RecordPart.KEY):

@@ -189,7 +189,7 @@ class UserSearch:
         if url := target.schema_registry:
             from ktui.adapters.schemas.subjects import SubjectRegistry, call_registry, subject_topic
 
-            registry = SubjectRegistry(url, target.timeout_s, target.via, target.trust(url))
+            registry = SubjectRegistry(url, target.timeout_s, target.via, target.registry_trust(url))
             for subject in await self._sources.once("subjects", partial(call_registry, registry.names)):
                 if (topic := subject_topic(subject)) is not None:
                     self._subjects[topic].append(subject)

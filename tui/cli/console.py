@@ -212,7 +212,7 @@ def _build_settings(target: ConnectionConfig, name: str, config: Config, lock: W
         mask_rules=target.mask_rules,
         is_for_visitor=target.visitor_masks is not None,
         schema_registry=target.schema_registry,
-        registry_trust=target.trust(target.schema_registry),
+        registry_trust=target.registry_trust(target.schema_registry),
         schema_files=target.schema_files,
         decoder_commands=target.decoder_commands,
         backfills=target.backfills,

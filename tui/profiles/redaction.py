@@ -26,6 +26,7 @@ _SAFE_KEYS: Final = frozenset({
     "sasl.oauthbearer.scope", "ssl.truststore.location", "ssl.truststore.type", "ssl.truststore.certificates",
     "ssl.keystore.location", "ssl.keystore.type", "ssl.keystore.certificate.chain", "ssl.ca.location", "ssl.ca.pem",
     "ssl.certificate.location", "ssl.certificate.pem", "ssl.key.location", "ssl.endpoint.identification.algorithm",
+    "schema.registry.ssl.endpoint.identification.algorithm", "kafka.connect.ssl.endpoint.identification.algorithm",
     "sasl.kerberos.keytab", "sasl.kerberos.principal", "client.id", "client.rack", "env", "file", "prompt",
 })  # fmt: skip
 """The client settings that may be shown. All others are redacted, because a misspelled name may hold a password."""

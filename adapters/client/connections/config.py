@@ -7,7 +7,13 @@ from collections.abc import Callable, Mapping
 from dataclasses import field, replace
 from typing import TYPE_CHECKING, Final
 
-from ktui.adapters.authentication.security import PLAINTEXT, Security, TlsSettings
+from ktui.adapters.authentication.security import (
+    CONNECT_HOST_CHECK,
+    PLAINTEXT,
+    REGISTRY_HOST_CHECK,
+    Security,
+    TlsSettings,
+)
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.web_address import WebAddress
 from ktui.adapters.problems.limits import NO_LIMITS, ProblemLimits
@@ -169,16 +175,22 @@ class ConnectionConfig:
             return None
         return self._with_tunnel(security_for(self.controller_security, self.controller_command_config))
 
-    def trust(self, *urls: str | None) -> TlsSettings | None:
-        """Return the TLS settings with the trusted CAs for these URLs, or None if none uses HTTPS.
+    def registry_trust(self, url: str | None) -> TlsSettings | None:
+        """Return the TLS settings for a Schema Registry, or None if it does not use HTTPS. Raises ConfigError."""
+        return self._https_trust(REGISTRY_HOST_CHECK, [url or ""])
 
-        The CAs apply even if the brokers do not use TLS. Raises ConfigError.
-        """
-        if not any((url or "").lower().startswith("https:") for url in urls):
+    def connect_trust(self) -> TlsSettings | None:
+        """Return the TLS settings for the Connect workers, or None if none uses HTTPS. Raises ConfigError."""
+        return self._https_trust(CONNECT_HOST_CHECK, [address.url for address in self.connect])
+
+    def _https_trust(self, host_check: str, urls: list[str]) -> TlsSettings | None:
+        """Return the brokers' CAs and client certificate for a service. They apply even if the brokers use no TLS."""
+        if not any("https://" in url.lower() for url in urls):
             return None
         tls = security_for(self.security, self.command_config).tls
-        # The brokers' cipher suites and revocation list say nothing about other servers.
-        return replace(tls if tls.reread is None else tls.reread(), restrictions=None)
+        tls = tls if tls.reread is None else tls.reread()
+        # The brokers' hostname setting, cipher suites and revocation list say nothing about other servers.
+        return replace(tls, checks_host_name=host_check not in tls.disabled_host_checks, restrictions=None)
 
     def _with_tunnel(self, security: Security) -> Security:
         """Return the security settings with this cluster's tunnel and address overrides added."""

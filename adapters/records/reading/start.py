@@ -304,7 +304,7 @@ def registry_for(target: ConnectionConfig) -> SchemaRegistry | None:
     from ktui.adapters.records.decoding.schemas import create_schema_registry
 
     url = target.schema_registry
-    return create_schema_registry(url, target.via, target.trust(url), target.schema_files)
+    return create_schema_registry(url, target.via, target.registry_trust(url), target.schema_files)
 
 
 def make_filter_adapter(

@@ -97,7 +97,7 @@ def test_file_that_is_no_revocation_list_is_rejected(name: str) -> None:
 
 def test_restrictions_for_brokers_do_not_apply_to_https() -> None:
     target = ConnectionConfig(security=parse_security(f"{TLS}ssl.crl.location=revoked.pem", "file"))
-    context = create_https_context(target.trust("https://127.0.0.1"))
+    context = create_https_context(target.registry_trust("https://127.0.0.1"))
     assert context is not None
     assert negotiated(context) != "refused"
 

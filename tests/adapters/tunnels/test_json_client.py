@@ -77,5 +77,5 @@ def test_schema_registry_certificate_is_verified_with_the_kafka_client_truststor
         url = f"https://localhost:{server.server_port}"
         with pytest.raises(RegistryError, match=r"not trusted .* ssl\.truststore\.location"):
             SubjectRegistry(url, 20).names()
-        assert SubjectRegistry(url, 20, None, target.trust(url)).names() == ("a", "b")
-        assert target.trust("http://localhost") is None
+        assert SubjectRegistry(url, 20, None, target.registry_trust(url)).names() == ("a", "b")
+        assert target.registry_trust("http://localhost") is None

@@ -15,6 +15,6 @@ from ktui.adapters.records.decoding.schemas import create_schema_registry
 def create_decoder(target: ConnectionConfig, formats: RecordFormats = TEXT_FORMATS) -> Decoder:
     """Create a decoder with the target's Schema Registry, schema files, decoder commands and masks."""
     url = target.schema_registry
-    registry = create_schema_registry(url, target.via, target.trust(url), target.schema_files)
+    registry = create_schema_registry(url, target.via, target.registry_trust(url), target.schema_files)
     masks = DeadLetterMasks(target.mask_rules)
     return Decoder(registry, masks, formats=formats, commands=target.decoder_commands).for_whole_records()

@@ -262,7 +262,7 @@ def _load_encoders(
     if registry is None:
         return load_file_encoders(target.schema_files, topic)
     return fetch_latest_encoders(
-        RegistryClient(registry.url, target.timeout_s, target.via, target.trust(registry.url)),
+        RegistryClient(registry.url, target.timeout_s, target.via, target.registry_trust(registry.url)),
         topic,
         registry.message,
         in_headers=registry.names_in_headers,

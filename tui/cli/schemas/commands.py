@@ -59,7 +59,7 @@ def _create_registry(url_option: str | None, target: ConnectionConfig) -> Subjec
             "no Schema Registry specified. Use --schema-registry URL, set KTUI_SCHEMA_REGISTRY, or "
             "use -p NAME with a profile that sets schema_registry."
         )
-    return SubjectRegistry(url, target.timeout_s, target.via, target.trust(url))
+    return SubjectRegistry(url, target.timeout_s, target.via, target.registry_trust(url))
 
 
 _as_json = click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")
