@@ -61,7 +61,7 @@ class StateFile(Generic[T]):
 
         try:
             document = json.loads(self.path.read_bytes())
-            return cast("T", document) if self._shape is object else _convert(document, self._shape)
+            return cast("T", document) if self._shape is object else convert_document(document, self._shape)
         except FileNotFoundError:
             return None
         except (OSError, *MALFORMED) as error:
@@ -89,11 +89,12 @@ class StateFile(Generic[T]):
         logging.getLogger(__name__).warning("cannot %s %s: %s", verb, self.path, error)
 
 
-def _convert(document: object, shape: type[T]) -> T:
+def convert_document(document: object, shape: type[T]) -> T:
+    """Check parsed JSON against a type and convert it. Raises ValueError."""
     import msgspec
 
     try:
-        return msgspec.convert(document, shape)
+        return msgspec.convert(document, shape, strict=False)  # Also accepts 3.0 for an integer.
     except msgspec.ValidationError as error:  # Not a ValueError in every supported version.
         raise ValueError(str(error)) from None
 

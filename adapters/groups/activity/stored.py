@@ -8,9 +8,11 @@ from __future__ import annotations
 
 from itertools import islice
 from math import inf
-from typing import Any
+
+from msgspec import Struct
 
 from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.common.state_directory import convert_document
 from ktui.adapters.common.steps import Steps, StepTimer
 from ktui.adapters.groups.activity.ground import Ground
 from ktui.adapters.groups.activity.ledger import ActivityLedger
@@ -88,55 +90,82 @@ def _encode_progress(key: TopicPartition, progress: Progress, clock_offset_s: fl
     }
 
 
-def decode_ledger(document: Any, clock_offset_s: float) -> ActivityLedger:
-    """Restore a ledger. A malformed one raises an error that `WatchStateStore.read` handles, such as ValueError."""
+class _SavedProgress(Struct):
+    topic: str
+    index: int
+    offset: int
+    waiting_since: float
+    sampled_at: float
+    is_whole: bool
+    pause_s: float | None
+    stuck_since: float | None = None
+    ground: Ground | None = None
+
+
+class _SavedGroup(Struct):
+    at: float
+    topics: tuple[str, ...] | None
+    has_members: bool | None = None
+    returns: tuple[float, ...] = ()
+    restarts: tuple[float, ...] | None = None
+    resumed_at: float | None = None
+    resumptions: int = 0
+    is_slow: bool = False
+    lags: tuple[tuple[int, int], ...] = ()
+    loss: Loss | None = None
+    partitions: tuple[_SavedProgress, ...] = ()
+    unstarted: tuple[_SavedProgress, ...] = ()
+    commit_interval: tuple[str, int, float | None, float] | None = None
+
+
+def decode_ledger(document: object, clock_offset_s: float) -> ActivityLedger:
+    """Restore a ledger. Raises ValueError if it is malformed."""
+    groups = convert_document(document, dict[str, _SavedGroup])
     ledger = ActivityLedger()
-    ledger.records = {name: _decode_record(entry, clock_offset_s) for name, entry in document.items()}
+    ledger.records = {name: _decode_record(saved, clock_offset_s) for name, saved in groups.items()}
     return ledger
 
 
-def _decode_record(entry: Any, clock_offset_s: float) -> GroupRecord:
-    topics = None if entry["topics"] is None else tuple(map(str, entry["topics"]))
+def _decode_record(saved: _SavedGroup, clock_offset_s: float) -> GroupRecord:
+    restarts = saved.returns if saved.restarts is None else saved.restarts
     record = GroupRecord(
-        Presence(entry.get("has_members"), float(entry["at"]) or None, topics, is_restored=True),
+        Presence(saved.has_members, saved.at or None, saved.topics, is_restored=True),
         Interruptions(
-            returns=tuple(float(at) - clock_offset_s for at in entry.get("returns", ())),
-            restarts=tuple(
-                float(at) - clock_offset_s for at in entry.get("restarts", entry.get("returns", ()))
-            ),
-            resumed_at=float(entry.get("resumed_at") or -inf) - clock_offset_s,
-            resumptions=int(entry.get("resumptions", 0)),
+            returns=tuple(at - clock_offset_s for at in saved.returns),
+            restarts=tuple(at - clock_offset_s for at in restarts),
+            resumed_at=(saved.resumed_at or -inf) - clock_offset_s,
+            resumptions=saved.resumptions,
         ),
-        lags=tuple((int(step), int(lag)) for step, lag in entry.get("lags", ())),
-        is_slow=bool(entry.get("is_slow")),
-        loss=Loss(int(entry["loss"][0]), float(entry["loss"][1])) if "loss" in entry else None,
+        lags=saved.lags,
+        is_slow=saved.is_slow,
+        loss=saved.loss,
     )
-    for name, table in (("partitions", record.progress), ("unstarted", record.unstarted.waiting)):
-        for part in entry.get(name, ()):
-            key = str(part["topic"]), int(part["index"])
+    for parts, table in ((saved.partitions, record.progress), (saved.unstarted, record.unstarted.waiting)):
+        for part in parts:
+            key = part.topic, part.index
             table[key] = _decode_progress(part, record.interruptions, clock_offset_s)
-            if part.get("ground") is not None:
-                record.ground[key] = Ground(*map(int, part["ground"]))
+            if part.ground is not None:
+                record.ground[key] = part.ground
     record.lasting = tuple(record.progress)
-    if "commit_interval" in entry:
-        topic, index, pause_s, sampled_at = entry["commit_interval"]
-        progress = record.progress_of((str(topic), int(index)))
-        progress.pause_s, progress.sampled_at = _decode_pause(pause_s), float(sampled_at) - clock_offset_s
+    if saved.commit_interval is not None:
+        topic, index, pause_s, sampled_at = saved.commit_interval
+        progress = record.progress_of((topic, index))
+        progress.pause_s, progress.sampled_at = _decode_pause(pause_s), sampled_at - clock_offset_s
     return record
 
 
-def _decode_progress(part: Any, interruptions: Interruptions, clock_offset_s: float) -> Progress:
+def _decode_progress(part: _SavedProgress, interruptions: Interruptions, clock_offset_s: float) -> Progress:
     return Progress(
         interruptions,
-        int(part["offset"]),
-        float(part["waiting_since"]) - clock_offset_s,
-        float(part["sampled_at"]) - clock_offset_s,
-        bool(part["is_whole"]),
-        _decode_pause(part["pause_s"]),
-        stuck_since=None if part.get("stuck_since") is None else float(part["stuck_since"]) - clock_offset_s,
+        part.offset,
+        part.waiting_since - clock_offset_s,
+        part.sampled_at - clock_offset_s,
+        part.is_whole,
+        _decode_pause(part.pause_s),
+        stuck_since=None if part.stuck_since is None else part.stuck_since - clock_offset_s,
     )
 
 
-def _decode_pause(stored: Any) -> float | None:
+def _decode_pause(stored: float | None) -> float | None:
     """Return None for an impossible pause. An infinite one would never decay, so no stall would be overdue."""
-    return float(stored) if stored is not None and 0 <= float(stored) < inf else None
+    return stored if stored is not None and 0 <= stored < inf else None
