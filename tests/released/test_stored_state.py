@@ -1,6 +1,7 @@
 """A state directory that 0.7.0 filled opens whole. Never regenerate or edit it to make a test pass.
 
-Its commands, console and watcher ran against a ZooKeeper-mode cluster while broker 2 was stopped.
+Its commands, console and watcher ran against a ZooKeeper-mode cluster while broker 2 was stopped. `groups.json`
+comes from a second watcher, with two consumers.
 """
 
 from __future__ import annotations
@@ -16,6 +17,8 @@ from ktui.adapters.changes.topics.definition import load_definition
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.addresses import parse_addresses
 from ktui.adapters.common.state_directory import default_state_directory
+from ktui.adapters.common.steps import run_steps_sync
+from ktui.adapters.groups.activity.stored import decode_ledger, encode_ledger
 from ktui.adapters.problems.model import Problem, ProblemKind, ProblemSubject, Severity
 from ktui.adapters.problems.tracker import ProblemsSnapshot
 from ktui.adapters.watch.day import read_health_history
@@ -75,3 +78,9 @@ def test_watcher_reads_every_file():
     assert read_health_history("prod").stretches[-1].key == "broker-missing:2"
     for name in ("alerts", "cluster-id"):
         assert WatchStateStore("prod").read(name, dict) == document(f"watch/prod/{name}.json")
+
+
+def test_activity_of_groups_is_saved_again_with_the_same_keys_and_values():
+    released = document("watch/prod/groups.json")
+    again = run_steps_sync(encode_ledger(decode_ledger(released, 0), released["live"]["at"], 0))
+    assert json.loads(json.dumps(again)) == released

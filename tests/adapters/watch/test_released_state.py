@@ -17,7 +17,9 @@ def test_firing_alert_of_the_previous_release_is_not_sent_again_and_resolves() -
         ProblemKind.GROUP_BEHIND, ProblemSubject(group="g"), Severity.RED, effect=ProblemImpact(members=0)
     )
     with ScriptedWatcher(Pager(), now=NOW + 420) as watcher:
-        assert watcher._active_groups.groups == {"g": (NOW - 400, ("orders",))}
+        records = watcher._active_groups.ledger.records
+        restored = {name: (one.presence.seen_at, one.presence.topics) for name, one in records.items()}
+        assert restored == {"g": (NOW - 400, ("orders",))}
         assert watcher.show(with_problems(dead), 900) == []
         assert dict(watcher.dispatch.waiting) == {"pager": 0}
         assert [alert.key for alert in watcher.show(with_problems(), 90) if alert.ends_at] == [dead.key]
