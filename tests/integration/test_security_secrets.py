@@ -32,7 +32,7 @@ from tests.support.patience import PROCESS_PATIENCE_S, SERVER_PATIENCE_S
 from tests.support.programs.commands import run_command
 from tests.support.programs.terminal import Terminal, ktui
 from tests.support.programs.watch_process import Webhook, fetch, free_port
-from tests.support.programs.web_view import fetch_page, serving
+from tests.support.programs.web_view import BEARER, fetch_page, serving
 
 pytestmark = pytest.mark.integration
 
@@ -117,7 +117,7 @@ class Outputs:
         with serving(*words, *self.options, **self._env) as (address, _):
             shown = await asyncio.to_thread(fetch_page, f"http://{address}/")
             async with (
-                aiohttp.ClientSession() as session,
+                aiohttp.ClientSession(headers=BEARER) as session,
                 session.ws_connect(f"http://{address}/ws/problems?width=250&height=50") as page,
                 asyncio.timeout(PROCESS_PATIENCE_S),
             ):

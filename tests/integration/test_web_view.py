@@ -1,4 +1,4 @@
-"""The web view in Chromium, behind the manual's nginx example."""
+"""The web view in Chromium, directly and behind the manual's nginx example."""
 
 from __future__ import annotations
 
@@ -6,20 +6,25 @@ import base64
 import os
 import re
 import shutil
+import socket
 import subprocess
-from contextlib import contextmanager
+import threading
+from contextlib import contextmanager, suppress
+from datetime import datetime
 from uuid import uuid4
+from zoneinfo import ZoneInfo
 
 import aiohttp
 import pytest
 from confluent_kafka import Producer
 
 from tests.support.clients.independent import Librdkafka, wait_until
+from tests.support.network.non_kafka_servers import LocalServer
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.browser import chromium
 from tests.support.programs.terminal import ROOT
 from tests.support.programs.watch_process import free_port
-from tests.support.programs.web_view import fetch_page, serving
+from tests.support.programs.web_view import TOKEN, fetch_page, printed_url, serving
 
 pytestmark = [pytest.mark.integration, pytest.mark.matrix]
 HOSTNAME = "tools.example.com"
@@ -41,6 +46,8 @@ def nginx(directory, port, upstream):
     for name in "tools.crt", "tools.key":
         shutil.copy(ROOT / "tests/support/certificates/server.pem", directory / name)
     (directory / "ktui.htpasswd").write_text("ann:{PLAIN}sesame\n")
+    header = re.search(r"printf '(.*?)\\n'", (ROOT / "docs/guide/share.md").read_text())[1]
+    (directory / "ktui-token.conf").write_text(header % TOKEN)
     paths = "".join(
         f"{kind}_temp_path {kind};" for kind in ("client_body", "proxy", "fastcgi", "uwsgi", "scgi")
     )
@@ -92,6 +99,7 @@ async def test_visitor_logs_in_watches_the_brokers_and_reloads_a_tail_by_key(
         await browser.call("Page.navigate", url=f"https://{HOSTNAME}:{port}/kafka/")
         await browser.until(lambda text: "read-only" in text, IS_DRAWN)
         assert browser.logins
+        assert TOKEN not in await browser.evaluate("location.href + document.documentElement.outerHTML")
         await browser.type("2")
         await browser.until(
             lambda text: all(re.search(f"{address} +up", text) for address in brokers),
@@ -117,3 +125,150 @@ async def test_other_hosts_other_origins_and_visitors_without_a_login_are_refuse
                 assert response.status == status
         with pytest.raises(aiohttp.WSServerHandshakeError, match="403"):
             await session.ws_connect("/kafka/ws", origin="https://elsewhere.example", ssl=False)
+
+
+@pytest.mark.kraft
+async def test_visitor_logs_in_follows_links_and_goes_back_beside_another_server(cluster, payments, tmp_path):
+    outputs = [tmp_path / "first", tmp_path / "second"]
+    with (
+        serving("-b", cluster.bootstrap_servers, output=outputs[0]),
+        serving("-b", cluster.bootstrap_servers, output=outputs[1]),
+    ):
+        first, second = (printed_url(output).replace("127.0.0.1", "localhost") for output in outputs)
+        site, _, token = first.partition("/?token=")
+        async with chromium(tmp_path / "profile", "localhost", LOGIN) as browser:
+            await browser.call("Page.navigate", url=f"{site}/tail/{payments}?filter=key=row-b")
+            await browser.until(shows_only(), "document.activeElement?.name == 'token'")
+            assert not browser.sockets
+            await browser.call("Input.insertText", text=token)
+            await browser.evaluate("document.querySelector('button').click()")
+            await browser.until(shows_only("row-b"), IS_DRAWN)
+            await browser.call("Page.navigate", url=second)
+            await browser.until(lambda text: "read-only" in text, f"{IS_DRAWN} && !location.search")
+            assert await browser.evaluate("document.cookie") == ""
+
+            await browser.call("Page.navigate", url=f"{site}/topics?filter={payments}")
+            await browser.until(lambda text: f"/{payments}" in text and "PART" in text, IS_DRAWN)
+            await browser.type(f":tail {payments}\r")
+            await browser.until(shows_only("row-a", "row-b"))
+            await browser.type("\r")
+            await browser.until(lambda text: "pretty/text/hex" in text and "y copy" in text)
+            assert "export" not in browser.text
+            sockets = browser.sockets
+            await browser.evaluate("history.back()")
+            await browser.until(
+                lambda text: f"/{payments}" in text and "PART" in text, "location.pathname == '/topics'"
+            )
+            await browser.evaluate("history.forward()")
+            await browser.until(shows_only("row-a", "row-b"), "location.pathname.startsWith('/tail/')")
+            assert browser.sockets == sockets
+            await browser.type(":from earliest\r")
+            await browser.until(shows_only("row-a", "row-b"), "location.search == '?from=earliest'")
+
+            await browser.call("Emulation.setTimezoneOverride", timezoneId="Asia/Kathmandu")
+            await browser.evaluate("window.isOld = true; location.reload()")
+            await browser.until(
+                shows_only("row-a", "row-b"), f"{IS_DRAWN} && location.search == '?from=earliest'"
+            )
+            now = datetime.now(ZoneInfo("Asia/Kathmandu"))
+            hour, minute = map(int, re.search(r"(\d\d):(\d\d):\d\d.*row-a", browser.text).groups())
+            assert (now.hour * 60 + now.minute - hour * 60 - minute) % (24 * 60) < 30
+
+            await browser.call("Page.navigate", url=f"{site}/topics/{payments}?tab=configuration")
+            await browser.until(
+                lambda text: "cleanup.policy" in text,
+                f"{IS_DRAWN} && location.search == '?tab=configuration'",
+            )
+            assert "token" not in str(browser.referers)
+
+
+@pytest.fixture
+def address(cluster):
+    with serving("-b", cluster.bootstrap_servers) as (address, _):
+        fetch_page(f"http://{address}/")
+        yield address
+
+
+@contextmanager
+def relay(address):
+    """Yield a relay's port, and an event that holds back all traffic without closing anything while it is clear."""
+    flows = threading.Event()
+    flows.set()
+
+    def pump(source, sink):
+        with suppress(OSError):
+            while (data := source.recv(65_536)) and flows.wait(SERVER_PATIENCE_S):
+                sink.sendall(data)
+            sink.shutdown(socket.SHUT_RDWR)
+
+    def forward(client):
+        with socket.create_connection(tuple(address.split(":"))) as server:
+            threading.Thread(target=pump, args=(server, client), daemon=True).start()
+            pump(client, server)
+
+    with LocalServer(forward) as server:
+        yield server.address.partition(":")[2], flows
+        flows.set()
+
+
+@pytest.mark.kraft
+async def test_page_reports_a_silent_disconnection_but_not_a_paused_screen(address, tmp_path):
+    is_lost = (
+        "document.title.includes('Connection lost') && document.body.innerText.includes('Connection lost')"
+    )
+    with relay(address) as (port, flows):
+        async with chromium(tmp_path / "profile", "localhost", LOGIN) as browser:
+            await browser.call("Page.navigate", url=f"http://localhost:{port}/?token={TOKEN}")
+            await browser.until(lambda text: "● live" in text, "document.title.includes('OK')")
+            await browser.type(":pause\r")
+            await browser.until(lambda text: "paused" in text.lower())
+            await browser.evaluate(
+                f"setInterval(() => window.wasLost ||= {is_lost}, 100); setTimeout(() => window.isLate = true, 12000)"
+            )
+            await browser.until(bool, "window.isLate")
+            assert not await browser.evaluate("window.wasLost")
+            flows.clear()
+            await browser.until(bool, f"{is_lost} && !document.title.includes('OK')")
+            flows.set()
+            # The server may have given up meanwhile.
+            await browser.until(
+                bool,
+                "/OK|PAUSED|has ended/i.test(document.title) && !document.querySelector('.silent').offsetParent",
+            )
+
+
+@pytest.mark.kraft
+@pytest.mark.parametrize("hostname", ["localhost", HOSTNAME], ids=["clipboard_api", "plain_http"])
+async def test_visitor_copies_and_pastes_as_in_any_page(cluster, payments, hostname, tmp_path):
+    async def paste_shows(text):
+        await browser.type(":")
+        await browser.press("v")
+        await browser.until(lambda shown: f"\n:{text} " in shown)
+        await browser.call(
+            "Input.dispatchKeyEvent", type="rawKeyDown", key="Escape", windowsVirtualKeyCode=27
+        )
+        await browser.until(lambda shown: "esc cancel" not in shown)
+
+    site = f"http://{hostname}:{(port := free_port())}"
+    with serving("-b", cluster.bootstrap_servers, "--public-url", site, port=port) as (address, _):
+        fetch_page(f"http://{address}/")
+        async with chromium(tmp_path / "profile", hostname, LOGIN) as browser:
+            await browser.call("Page.navigate", url=f"{site}/tail/{payments}?token={TOKEN}")
+            await browser.until(shows_only("row-a", "row-b"), IS_DRAWN)
+            assert await browser.evaluate("isSecureContext") is (hostname == "localhost")
+            await browser.mouse("of-row-b", drags=True)
+            await browser.press("c")
+            await paste_shows("of-row-b")
+            await browser.mouse("of-row-a", drags=False)
+            await browser.type("y")
+            await browser.until(lambda text: "opied" in text)
+            await paste_shows('{"card":"41110000","shop":"of-row-a"}')
+            assert "Not copied" not in await browser.evaluate("document.body.innerText")
+
+            await browser.evaluate(
+                "document.execCommand = () => false;"
+                "if (isSecureContext) navigator.clipboard.writeText = () => Promise.reject()"
+            )
+            await browser.type("y")
+            await browser.until(bool, "document.body.innerText.includes('Not copied')")
+            assert browser.sockets == 1

@@ -27,6 +27,8 @@ class Location:
     """
     partition: int | None = field(default=None, compare=False)
     """The partition to select when a topic opens."""
+    list_filter: str = field(default="", compare=False, kw_only=True)
+    """The filter that a link applies to the screen's list."""
     tail: TailSpec | None = None
     """The records to count, or those of one row of a count."""
     origin: Location | None = field(default=None, compare=False, repr=False)

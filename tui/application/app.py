@@ -8,7 +8,7 @@ from collections.abc import Callable, Iterable
 from dataclasses import replace
 from datetime import tzinfo
 from textwrap import shorten
-from typing import Any, ClassVar, Final
+from typing import TYPE_CHECKING, Any, ClassVar, Final
 
 from textual import events, on
 from textual.app import ComposeResult, SystemCommand
@@ -25,13 +25,14 @@ from ktui.adapters.live.state_publisher import ClusterState
 from ktui.tui.actions.command import CommandError
 from ktui.tui.actions.commands import BY_NAME, COMMANDS
 from ktui.tui.actions.page_stack import Location, PageStack
+from ktui.tui.actions.paths import parse_location
 from ktui.tui.actions.resource_types import SAMPLE_COMMANDS
 from ktui.tui.actions.screens import BY_NAME as SCREENS
 from ktui.tui.actions.screens import NUMBERED
 from ktui.tui.application import startup_preview
 from ktui.tui.application.availability import available_commands, disabled_reason
 from ktui.tui.application.bindings import bindings, palette_entries
-from ktui.tui.application.browser_tab import BrowserTab
+from ktui.tui.application.browser_tab import BEAT_INTERVAL_S, BrowserTab
 from ktui.tui.application.command_line import completions, parse
 from ktui.tui.application.dialog_mixin import DialogMixin
 from ktui.tui.application.dispatch import CommandDispatcher
@@ -78,6 +79,9 @@ from ktui.widgets.lines.lines_panel import LinesPanel
 from ktui.widgets.lines.segments import StatusSegment
 from ktui.widgets.tables.big_table import BigTable
 from ktui.widgets.text.cells import line
+
+if TYPE_CHECKING:
+    from ktui.tui.tty.web_driver import AddressChanged
 
 MIN_SIZE: Final = Size(*startup_preview.MIN_TERMINAL_SIZE)
 PRELOAD_DEADLINE_S: Final = 3.0
@@ -179,6 +183,10 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
         self.show_header()
         self.show_keys()
         self._heartbeat = Heartbeat(self, self._throttle) if self._ticks else None
+        if self._tab is not None:
+            self.set_interval(BEAT_INTERVAL_S, self._tab.beat)
+        if linked_filter := self.page_stack.here.list_filter:
+            self.pages.view.set_filter(linked_filter)
         # Start the feed after the first paint, so that a slow cluster does not delay the screen.
         self.call_after_refresh(self._start_feed)
 
@@ -418,6 +426,16 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
     async def _handle_navigate(self, event: Navigate) -> None:
         """Navigate to the location that a view requested."""
         await self.dispatch.go(event.place)
+
+    async def on_address_changed(self, event: AddressChanged) -> None:
+        """Close any dialogs, and open the screen that the browser's Back or Forward leads to."""
+        if (place := parse_location(event.path)) is None:
+            return
+        for dialog in reversed(self.screen_stack[1:]):
+            await dialog.dismiss()
+        await self.dispatch.go(place)
+        if not SCREENS[place.screen].begins_anew:
+            self.pages.view.set_filter(place.list_filter)
 
     @on(ScreenTabs.Chosen)
     async def _handle_tab_chosen(self, event: ScreenTabs.Chosen) -> None:

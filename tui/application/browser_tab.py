@@ -4,11 +4,15 @@ from __future__ import annotations
 
 import json
 from collections.abc import Callable
+from typing import Final
 
 from ktui.tui.actions.page_stack import Location
 from ktui.tui.actions.paths import location_path
 from ktui.tui.text.header import HeaderContext
 from ktui.tui.text.sanitise import safe
+
+BEAT_INTERVAL_S: Final = 2.0
+"""The interval between signs of life. The page reports a lost connection after ten seconds without one."""
 
 
 class BrowserTab:
@@ -21,6 +25,10 @@ class BrowserTab:
     def __init__(self, open_url: Callable[[str], None]) -> None:
         self._open_url = open_url
         self._last_sent: dict[str, str] = {}
+
+    def beat(self) -> None:
+        """Show the page that the console still runs, even if nothing on the screen changes."""
+        self._open_url("ktui:{}")
 
     def follow(self, around: HeaderContext, place: Location) -> None:
         """Send the cluster health and current location to the browser tab if they have changed."""

@@ -25,6 +25,8 @@ from ktui.tui.tty.charset import detect_charset
 from ktui.tui.tty.splash import first_frame
 
 if TYPE_CHECKING:
+    from datetime import tzinfo
+
     from ktui.adapters.changes.lock import WriteLock
     from ktui.adapters.live.feed import Feed
     from ktui.tui.application.app import KtuiApp
@@ -136,7 +138,8 @@ def run_console(
                 uses_utc=is_utc or config.uses_utc,
                 can_switch=ask is not None,
             )
-            app = KtuiApp(feed, settings.for_cluster(feed.cluster_state.snapshot.cluster_id))
+            settings = settings.for_cluster(feed.cluster_state.snapshot.cluster_id)
+            app = KtuiApp(feed, settings, zone=_visitor_zone())
         app.state.take(feed.cluster_state)  # Include the state received so far in the first frame.
         _show_connection_notes(app, target)
         app = _run_app(app, target, feed)
@@ -192,6 +195,13 @@ def _start_feed(target: ConnectionConfig, name: str, config: Config, *, has_topi
             feed.start(preview.take)
             preview.wait_for_topics()
     return feed
+
+
+def _visitor_zone() -> tzinfo | None:
+    """Return the time zone of the browser that shows this console, or None for the system's."""
+    from ktui.tui.actions import paths
+
+    return paths.visitor_zone(os.environ.get(paths.VARIABLE, "")) if terminal.is_served() else None
 
 
 def _build_settings(target: ConnectionConfig, name: str, config: Config, lock: WriteLock) -> ConsoleSettings:

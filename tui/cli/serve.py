@@ -49,21 +49,36 @@ _NOT_FORWARDED: Final = frozenset({"read_only", "allow_writes", "live_log", "tim
 @click.option(
     "--allow-remote",
     is_flag=True,
-    help="Allow a non-loopback --host. There is no authentication, so anyone who can connect sees "
-    "everything that you can.",
+    help="Allow a non-loopback --host. There is no TLS, so the token and the data travel unencrypted.",
 )
 @click.option(
     "--public-url",
     metavar="URL",
     help="URL at which visitors reach the server through a reverse proxy. It can have a path prefix.",
 )
+@click.option(
+    "--token-file",
+    type=click.Path(path_type=Path),
+    metavar="FILE",
+    help="Read the login token from this file, instead of printing a random one. A reverse proxy can send it "
+    "as a bearer token.",
+)
 @with_options(*VIEWING_OPTIONS)
 @add_connection_options
-def serve(host: str, port: int, *, allow_remote: bool, public_url: str | None = None, **given: Any) -> int:
+def serve(
+    host: str,
+    port: int,
+    *,
+    allow_remote: bool,
+    public_url: str | None = None,
+    token_file: Path | None = None,
+    **given: Any,
+) -> int:
     """Serve a read-only console in the browser.
 
-    Each visitor gets a separate console that reads the cluster with your credentials. Link to /groups/NAME or
-    /topics/NAME to open a specific group or topic. Press ctrl+c to stop the server.
+    Open the printed URL, which has the login token. Each visitor gets a separate console that reads the cluster
+    with your credentials. Link to /groups/NAME or /topics/NAME to open a specific group or topic. Press ctrl+c to
+    stop the server.
     """
     proxy = None if public_url is None else parse_public_url(public_url)
     context = click.get_current_context()
@@ -88,19 +103,23 @@ def serve(host: str, port: int, *, allow_remote: bool, public_url: str | None = 
             )
     if not allow_remote and not is_loopback(host):
         raise ConfigError(
-            f"--host {host} would expose the console to other machines without authentication. Add "
+            f"--host {host} would expose the console to other machines without TLS. Add "
             "--allow-remote to allow remote access."
         )
     try:
+        from ktui.tui.cli.web_login import read_token
         from ktui.tui.cli.web_server import ConsoleServer
     except ImportError:
         raise ConfigError(f"The web view {requires_extra('serve')}") from None
     with_known_profiles(target)  # With an invalid config file, no visitor's console would start.
+    token = None if token_file is None else read_token(token_file)
     try:
         # The consoles inherit the environment. Passed as options, its values would override the profile.
         command = shlex.join(visitor_command(without_environment(connection | given)))
         title = f"{target.name or next(iter(target.bootstrap_servers), target.zookeeper)} - ktui"
-        ConsoleServer(command, host=host.strip("[]"), port=port, title=title, proxy=proxy).serve()
+        ConsoleServer(
+            command, host=host.strip("[]"), port=port, title=title, proxy=proxy, token=token
+        ).serve()
     except OSError as error:
         # asyncio puts the address before the reason, and from Python 3.13 also the error number.
         reason = re.sub(r".*: (\[errno \d+\] )?", "", error.strerror or str(error))

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import ipaddress
 import logging
 import os
@@ -11,19 +12,22 @@ from contextvars import ContextVar
 from copy import copy
 from importlib.metadata import version
 from pathlib import Path
-from typing import Any, Final, cast
+from typing import Any, Final
 from urllib.parse import urlsplit
 
-from aiohttp import web
+from aiohttp import WSCloseCode, WSMsgType, web
+from aiohttp.http import HttpProcessingError
 from textual_serve.app_service import AppService
 from textual_serve.server import Server
 
 from ktui.adapters.common.addresses import is_loopback
 from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.common.secret import Secret
 from ktui.tui.actions import paths
 from ktui.tui.actions.page_stack import Location
 from ktui.tui.cli.public_url import PublicUrl
 from ktui.tui.cli.screens import SCREENS
+from ktui.tui.cli.web_login import Login
 from ktui.tui.tty.charset import ASCII_VARIABLE
 
 _log = logging.getLogger(__name__)
@@ -37,16 +41,16 @@ _TERMINAL_ENV: Final = {"TERM": "xterm-256color", "COLORTERM": "truecolor", ASCI
 
 _CONTENT_SECURITY_POLICY: Final = "default-src 'self' 'unsafe-inline' data:"
 """The policy that prevents the page from loading anything from another origin."""
-
+_HEALTH_PATH: Final = "/healthz"
 
 _GUARDED_METHODS: Final = ("_make_app", "_process_messages", "handle_index", "handle_websocket")
 """The textual-serve methods that are overridden to check requests. If it renamed any, the checks would be bypassed."""
-_is_host_verified: Final = ContextVar("was_looked_at", default=False)
-"""True if the Host header of the current request has been verified."""
+_is_admitted: Final = ContextVar("is_admitted", default=False)
+"""True if the Host header and the login of the current request have been verified."""
 
 
 class ConsoleServer(Server):
-    """A web server that runs a console for each visitor and rejects requests for other hosts or origins.
+    """A web server that runs a console for each visitor who has logged in, and rejects other hosts and origins.
 
     Its links have no scheme or host, because the listen address may be a wildcard or behind a proxy.
     """
@@ -59,7 +63,10 @@ class ConsoleServer(Server):
         port: int = 8000,
         title: str = "ktui",
         proxy: PublicUrl | None = None,
+        token: Secret | None = None,
     ) -> None:
+        self._login = Login(token, port=port, proxy=proxy)
+        self._sockets: set[web.WebSocketResponse] = set()
         self._proxy = proxy
         self._prefix = "" if proxy is None else proxy.prefix
         super().__init__(
@@ -82,24 +89,38 @@ class ConsoleServer(Server):
         super().serve(debug)
 
     def initialize_logging(self) -> None:
-        """Log plain lines. textual-serve's tracebacks show local variables, which can hold secrets."""
+        """Log no requests, because their URLs and headers have the token and the visitors' filters.
+
+        This also replaces textual-serve's tracebacks, whose local variables can hold secrets.
+        """
         logging.basicConfig(level="DEBUG" if self.debug else "INFO", format="%(message)s", stream=sys.stdout)
+        logging.getLogger("aiohttp.access").disabled = True
+        logging.getLogger("aiohttp.server").addFilter(_omit_malformed_request)
 
     async def on_startup(self, app: web.Application) -> None:
         """Print the URL. textual-serve would print the console's command, which can have a password."""
-        where = (
-            self._listen_url if self._proxy is None else f"{self._proxy} (listening on {self._listen_url})"
-        )
+        query = self._login.printed_query
+        if self._proxy is None:
+            where = f"{self._listen_url}/{query}"
+        else:
+            where = f"{self._proxy}{query} (listening on {self._listen_url})"
         self.console.out(f"Serving a read-only console at {where}", highlight=False)
+
+    async def on_shutdown(self, app: web.Application) -> None:
+        """End the visitors' consoles. aiohttp would wait for them."""
+        await asyncio.gather(
+            *(socket.close(code=WSCloseCode.GOING_AWAY, drain=False) for socket in self._sockets)
+        )
 
     @property
     def _listen_url(self) -> str:
         return f"http://[{self.host}]:{self.port}" if ":" in self.host else f"http://{self.host}:{self.port}"
 
     async def _make_app(self) -> web.Application:
-        """Create the aiohttp application, with the Host check and the routes for deep links."""
+        """Create the aiohttp application, with the Host check, the login and the routes for deep links."""
         app = await super()._make_app()
-        app.middlewares.append(self._verify_host)
+        app.middlewares.append(self._admit)
+        app.on_response_prepare.append(_keep_private)
         if self._prefix:  # Some proxies pass the prefix on, and others remove it.
             app.router.add_static(f"{self._prefix}/static", self.statics_path)
             app.router.add_get(f"{self._prefix}/ws", self.handle_websocket)
@@ -129,21 +150,31 @@ class ConsoleServer(Server):
         return not is_proxied and origin.partition("://")[2] == host
 
     @web.middleware
-    async def _verify_host(self, request: web.Request, handler: Any) -> web.StreamResponse:
-        """Reject a request whose Host header does not name this server.
+    async def _admit(self, request: web.Request, handler: Any) -> web.StreamResponse:
+        """Reject a request whose Host header does not name this server, or whose visitor has not logged in.
 
-        This prevents DNS rebinding: any website could point its name at this machine and read cluster data.
+        The first prevents DNS rebinding: any website could point its name at this machine and read cluster data.
         """
         if not self._accepts_host(request.host):
             raise web.HTTPForbidden(
                 text=f"ktui serve does not accept this hostname. Open {self._proxy or self._listen_url}, or restart "
                 "the server with --public-url set to the URL that you opened. A proxy must pass on the Host header.\n"
             )
-        token = _is_host_verified.set(True)
+        path = self._path(request)
+        if path == _HEALTH_PATH:
+            return web.Response(text="ok\n")
+        is_https = (
+            self._proxy is not None
+            and self._proxy.origin.startswith("https:")
+            and _hostname(request.host) == self._proxy.hostname
+        )
+        if (login := await self._login.intercept(request, path, is_https=is_https)) is not None:
+            return login
+        token = _is_admitted.set(True)
         try:
             response: web.StreamResponse = await handler(request)
         finally:
-            _is_host_verified.reset(token)
+            _is_admitted.reset(token)
         return response
 
     async def handle_index(self, request: web.Request) -> Any:
@@ -166,16 +197,14 @@ class ConsoleServer(Server):
         Browsers let any website open a WebSocket to this server, but only ktui's own page may see cluster data.
         """
         origin = request.headers.get("Origin")
-        if not _is_host_verified.get() or (
-            origin is not None and not self._accepts_origin(origin, request.host)
-        ):
+        if not _is_admitted.get() or (origin is not None and not self._accepts_origin(origin, request.host)):
             _log.warning(
                 "Refused a page from %r. If that is your proxy, set --public-url to its URL.", origin
             )
             raise web.HTTPForbidden
         size = {name: str(clamp_dimension(name, request.query.get(name))) for name in _DEFAULT_SIZE}
         path = f"{self._path(request).removeprefix('/ws')}?{request.rel_url.raw_query_string}"
-        _resolve_path(path)
+        _log.info("A visitor from %s opened the %s screen", request.remote, _resolve_path(path).screen)
         visitor_server = copy(self)  # other visitors may arrive before this console has started
         visitor_server.command = f"export {paths.VARIABLE}={shlex.quote(path)}; exec {self.command}"
         return await Server.handle_websocket(
@@ -183,8 +212,45 @@ class ConsoleServer(Server):
         )
 
     async def _process_messages(self, websocket: web.WebSocketResponse, app_service: AppService) -> None:
-        """Forward the visitor's messages to the console, limiting the terminal size that they can request."""
-        await super()._process_messages(websocket, cast(AppService, _SizeLimitedService(app_service)))
+        """Forward the visitor's messages to the console until the socket closes."""
+        self._sockets.add(websocket)
+        try:
+            async for message in websocket:
+                if message.type is WSMsgType.TEXT:
+                    await _forward(message.json(), app_service)
+        finally:
+            self._sockets.discard(websocket)
+
+
+async def _forward(message: object, console: AppService) -> None:
+    """Pass one message from the page to its console, limiting the terminal size that it can request."""
+    match message:
+        case ["stdin", str(text)]:
+            await console.send_bytes(text.encode(errors="replace"))
+        case ["resize", {"width": width, "height": height}]:
+            await console.set_terminal_size(
+                clamp_dimension("width", width), clamp_dimension("height", height)
+            )
+        case ["address", str(path)]:
+            await console.send_meta({"type": "address", "path": path})
+        case ["focus"]:
+            await console.focus()
+        case ["blur"]:
+            await console.blur()
+
+
+async def _keep_private(request: web.Request, response: web.StreamResponse) -> None:
+    """Tell browsers to send no Referer, and shared caches to keep no response."""
+    response.headers["Referrer-Policy"] = "no-referrer"
+    response.headers["Cache-Control"] = "private, no-cache"
+
+
+def _omit_malformed_request(record: logging.LogRecord) -> bool:
+    """Remove the parser's error from a log record, because it quotes the request."""
+    if record.exc_info and isinstance(record.exc_info[1], HttpProcessingError):
+        record.msg = f"{record.msg}: malformed HTTP"
+        record.exc_info = None
+    return True
 
 
 def _resolve_path(path: str) -> Location:
@@ -194,20 +260,6 @@ def _resolve_path(path: str) -> Location:
         known = ", ".join(f"/{name}" for name in SCREENS)
         raise web.HTTPNotFound(text=f"Page not found. Try /topics/NAME, /groups/NAME, or one of {known}.\n")
     return location
-
-
-class _SizeLimitedService:
-    """A proxy for a visitor's console that clamps resize requests and forwards the other messages."""
-
-    def __init__(self, console: AppService) -> None:
-        self.send_bytes = console.send_bytes
-        self.blur = console.blur
-        self.focus = console.focus
-        self._resize = console.set_terminal_size
-
-    async def set_terminal_size(self, width: object, height: object) -> None:
-        """Resize the console, clamping the width and height to the limits."""
-        await self._resize(clamp_dimension("width", width), clamp_dimension("height", height))
 
 
 def clamp_dimension(name: str, requested: object) -> int:

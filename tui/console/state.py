@@ -217,7 +217,9 @@ class ConsoleState:
         return key_text(BY_NAME[command], self.settings.keymap)
 
     def hint(self, command: str) -> str | None:
-        """Return the key to suggest for a command, or None if this is a replay and the command needs a live cluster."""
+        """Return the key to suggest for a command, or None if this replay or web view cannot run it."""
+        if self.settings.is_for_visitor and BY_NAME[command].changes_cluster:
+            return None
         is_sample = self.settings.is_demo and command in SAMPLE_COMMANDS
         is_missing = self.player is not None and BY_NAME[command].needs_cluster and not is_sample
         return None if is_missing else self.key(command)

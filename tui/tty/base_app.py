@@ -76,9 +76,13 @@ class BaseApp(OrderedKeysApp[Result], FlowControlledApp[Result]):
             return super().run(**options, loop=loop)
 
     def get_driver_class(self) -> type[Driver]:
-        """Return ktui's terminal driver in place of Textual's Linux driver, and any other driver unchanged."""
+        """Return ktui's drivers in place of Textual's Linux and web drivers, and any other driver unchanged."""
         driver_class = super().get_driver_class()
-        if driver_class.__name__ != "LinuxDriver":  # For example, the web driver.
+        if driver_class.__name__ == "WebDriver":
+            from ktui.tui.tty.web_driver import BrowserDriver
+
+            return BrowserDriver
+        if driver_class.__name__ != "LinuxDriver":
             return driver_class
         try:
             from ktui.tui.tty.driver import BlockingInputDriver

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
+from dataclasses import replace
 from typing import Final
 
 from textual import on
@@ -67,6 +68,10 @@ class TabbedView(TableScreen):
         if place.aspect is not None and place.aspect in self.tables:
             self.tab = place.aspect
         super().show_location(place)
+
+    def linked_location(self, place: Location) -> Location:
+        is_first_tab = self.tab == next(iter(self.tables))
+        return replace(super().linked_location(place), aspect=None if is_first_tab else self.tab)
 
     def update_view(self) -> None:
         """Refresh the parts common to all tabs. Subclasses fill the active table before calling this."""

@@ -6,6 +6,7 @@ The navigation history is formatted as breadcrumbs, such as `Groups › reports 
 from __future__ import annotations
 
 from collections.abc import Collection, Mapping, Sequence
+from dataclasses import replace
 from math import isinf
 from typing import ClassVar, Final
 
@@ -370,7 +371,7 @@ class View(Vertical):
 
     def linked_location(self, place: Location) -> Location:
         """Return where a link to this view should lead, given the location at which it was opened."""
-        return place
+        return replace(place, list_filter=self.filter_text)
 
     def filter_prompt(self) -> str:
         """Return the text that the filter bar opens with."""

@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import base64
 import itertools
+import json
 import os
 import shutil
 import signal
@@ -22,6 +23,7 @@ FLAGS = """
     --headless --disable-gpu --disable-quic --no-first-run --disable-background-networking --disable-component-update
     --disable-sync --no-proxy-server --ignore-certificate-errors --remote-debugging-port=0 --window-size=1200,700
 """
+CTRL = 2
 
 
 class Browser:
@@ -29,7 +31,9 @@ class Browser:
 
     def __init__(self, devtools, login):
         self._devtools, self._login, self._ids = devtools, login, itertools.count()
-        self.logins = 0
+        self.logins = self.sockets = 0
+        self.referers = []
+        self._size = {}
         self.clear()
 
     def clear(self):
@@ -52,7 +56,14 @@ class Browser:
         while (message := await self._devtools.receive_json(timeout=SERVER_PATIENCE_S)).get("id") != number:
             match message.get("method"), message.get("params"):
                 case "Network.webSocketCreated", _:
+                    self.sockets += 1
                     self.clear()
+                case "Network.webSocketFrameSent", {"response": {"payloadData": data}} if data.startswith(
+                    '["resize"'
+                ):
+                    self._size = json.loads(data)[1]
+                case "Network.requestWillBeSentExtraInfo", {"headers": {"Referer": referer}}:
+                    self.referers.append(referer)
                 case "Network.webSocketFrameReceived", {"response": {"opcode": 2, "payloadData": data}}:
                     self._stream.feed(base64.b64decode(data))
                 case "Fetch.requestPaused", {"requestId": request}:
@@ -64,6 +75,38 @@ class Browser:
                         "Fetch.continueWithAuth", requestId=request, authChallengeResponse=answer
                     )
         return message.get("result", {})
+
+    async def evaluate(self, script):
+        result = await self.call("Runtime.evaluate", expression=script, awaitPromise=True)
+        return result["result"].get("value")
+
+    async def press(self, letter, modifiers=CTRL):
+        for kind in "rawKeyDown", "keyUp":
+            await self.call(
+                "Input.dispatchKeyEvent",
+                type=kind,
+                key=letter,
+                modifiers=modifiers,
+                windowsVirtualKeyCode=ord(letter.upper()),
+            )
+
+    async def mouse(self, text, *, drags):
+        """Click on the first occurrence of `text`, or drag over it. Then move the pointer away, as a hand does."""
+        row, line = next((row, line) for row, line in enumerate(self._screen.display) if text in line)
+        box = await self.evaluate(
+            "JSON.stringify(document.querySelector('.xterm-screen').getBoundingClientRect())"
+        )
+        box = json.loads(box)
+        width, height = box["width"] / self._size["width"], box["height"] / self._size["height"]
+        start, y = box["x"] + line.index(text) * width + 1, box["y"] + (row + 0.5) * height
+        end = start + len(text) * width * drags
+        for kind, x, button in (
+            ("mousePressed", start, "left"),
+            ("mouseMoved", end, "left"),
+            ("mouseReleased", end, "left"),
+            ("mouseMoved", end + 50, "none"),
+        ):
+            await self.call("Input.dispatchMouseEvent", type=kind, x=x, y=y, button=button, clickCount=1)
 
     async def until(self, shows, script="true"):
         """Wait until the terminal's text satisfies `shows`, and a JavaScript expression is true."""

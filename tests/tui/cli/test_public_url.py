@@ -8,7 +8,9 @@ import re
 import pytest
 
 from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.common.secret import Secret
 from ktui.tui.cli.public_url import parse_public_url
+from tests.support.programs.web_view import BEARER, TOKEN
 
 
 @pytest.mark.parametrize(
@@ -50,16 +52,21 @@ async def proxied(capsys):
     from ktui.tui.cli.web_server import ConsoleServer
 
     server = ConsoleServer(
-        "false hunter2", host="0.0.0.0", proxy=parse_public_url("https://tools.example/kafka")
+        "false hunter2",
+        host="0.0.0.0",
+        proxy=parse_public_url("https://tools.example/kafka"),
+        token=Secret(TOKEN),
     )
-    async with TestClient(TestServer(await server._make_app()), headers={"Host": "tools.example"}) as client:
+    async with TestClient(
+        TestServer(await server._make_app()), headers={"Host": "tools.example", **BEARER}
+    ) as client:
         client.printed = capsys.readouterr().out
         yield client
 
 
-async def test_server_starts_with_one_line_that_has_its_url_and_no_command(proxied):
+async def test_server_starts_with_one_line_that_has_its_url_and_no_command_or_given_token(proxied):
     (line,) = proxied.printed.splitlines()
-    assert ("https://tools.example/kafka/" in line, "hunter2" in line) == (True, False)
+    assert ("https://tools.example/kafka/" in line, "hunter2" in line, TOKEN in line) == (True, False, False)
 
 
 @pytest.mark.parametrize("prefix", ["/kafka", ""])

@@ -16,11 +16,12 @@ import pytest
 
 from ktui.adapters.common.addresses import is_loopback
 from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.common.secret import Secret
 from tests.support.network import non_kafka_servers, sshd
 from tests.support.network.proxies import Socks
 from tests.support.patience import PROCESS_PATIENCE_S
 from tests.support.programs.terminal import ROOT, Terminal, ktui
-from tests.support.programs.web_view import fetch_page, serving
+from tests.support.programs.web_view import BEARER, TOKEN, fetch_page, serving, token_file
 
 if TYPE_CHECKING:
     from aiohttp.test_utils import TestClient
@@ -127,7 +128,7 @@ async def test_serve_starts_a_read_only_console_on_the_screen_named_in_the_url(
     assert "--bootstrap-server" not in page
     drawn, url = b"", ""
     async with (
-        aiohttp.ClientSession() as session,
+        aiohttp.ClientSession(headers=BEARER) as session,
         session.ws_connect(f"http://{address}/ws/groups/reports?width=100&height=30") as page_socket,
     ):
         async with asyncio.timeout(PROCESS_PATIENCE_S):
@@ -161,7 +162,7 @@ async def test_serve_keeps_the_proxy_password_out_of_the_process_list() -> None:
     ):
         await asyncio.to_thread(fetch_page, f"http://{address}/")
         async with (
-            aiohttp.ClientSession() as session,
+            aiohttp.ClientSession(headers=BEARER) as session,
             session.ws_connect(f"http://{address}/ws?width=100&height=30") as page_socket,
         ):
             async with asyncio.timeout(PROCESS_PATIENCE_S):
@@ -189,12 +190,22 @@ async def test_served_console_never_prompts_for_an_ssh_key_passphrase(tmp_path: 
         address = f"127.0.0.1:{free.getsockname()[1]}"
     with sshd.Sshd(tmp_path) as gate:
         gate.lock_key("open sesame")
-        command = ktui("serve", "-b", "b1:9092", "--via", gate.via, "--port", address.partition(":")[2])
+        command = ktui(
+            "serve",
+            "-b",
+            "b1:9092",
+            "--via",
+            gate.via,
+            "--port",
+            address.partition(":")[2],
+            "--token-file",
+            token_file(tmp_path),
+        )
         with Terminal(command, env={"PATH": gate.path, "SSH_AUTH_SOCK": None}) as terminal:
             await asyncio.to_thread(fetch_page, f"http://{address}/")
             drawn = b""
             async with (
-                aiohttp.ClientSession() as session,
+                aiohttp.ClientSession(headers=BEARER) as session,
                 session.ws_connect(f"http://{address}/ws?width=200&height=30") as page_socket,
             ):
                 async with asyncio.timeout(PROCESS_PATIENCE_S):
@@ -213,7 +224,10 @@ async def page() -> AsyncIterator[TestClient[Any, Any]]:
 
     from ktui.tui.cli.web_server import ConsoleServer
 
-    async with TestClient(TestServer(await ConsoleServer("false", host="0.0.0.0")._make_app())) as client:
+    async with TestClient(
+        TestServer(await ConsoleServer("false", host="0.0.0.0", token=Secret(TOKEN))._make_app()),
+        headers=BEARER,
+    ) as client:
         yield client
 
 
@@ -301,7 +315,10 @@ async def test_serve_returns_403_if_the_host_header_names_another_host() -> None
     from ktui.tui.cli.web_server import ConsoleServer
 
     other = {"Host": "elsewhere.example:8000", "Origin": "http://elsewhere.example:8000"}
-    async with TestClient(TestServer(await ConsoleServer("false", host="127.0.0.1")._make_app())) as client:
+    async with TestClient(
+        TestServer(await ConsoleServer("false", host="127.0.0.1", token=Secret(TOKEN))._make_app()),
+        headers=BEARER,
+    ) as client:
         for path in ("/", "/ws", "/static/js/textual.js"):
             response = await client.get(path, headers=other)
             assert response.status == 403

@@ -179,3 +179,13 @@ async def test_selecting_a_broker_problem_makes_that_broker_the_target_of_comman
     async with console(without_broker_2(small())) as ui:
         await ui.press("5")
         assert ui.app.pages.view.current_selection().resource == SelectedBroker(2)
+
+
+@pytest.mark.parametrize("screen", ["1", "5"])
+@pytest.mark.parametrize("is_visitor", [True, False])
+async def test_only_web_visitors_are_not_advised_to_elect_leaders(screen: str, is_visitor: bool) -> None:
+    async with console(small(), is_for_visitor=is_visitor) as ui:
+        await ui.press(screen)
+        await ui.publish(without_broker_2(small()))
+        assert "start broker 2" in ui.text
+        assert ("press E" in ui.text) is not is_visitor

@@ -49,6 +49,7 @@ class OverviewFacts:
     timeline: TimelineSnapshot = EMPTY_TIMELINE
     problems: ProblemsSnapshot = NOT_CHECKED
     is_replay: bool = False
+    is_for_visitor: bool = False
     keymap: Mapping[str, str] = field(default_factory=dict)
     glyphs: Glyphs = Glyphs.BLOCKS
     has_common_scale: bool = False
@@ -59,7 +60,9 @@ class OverviewFacts:
         return key_text(BY_NAME[command], self.keymap)
 
     def hint(self, command: str) -> str | None:
-        """Return the key to suggest for a command, or None in a replay if the command needs a live cluster."""
+        """Return the key to suggest for a command, or None if this replay or web view cannot run it."""
+        if self.is_for_visitor and BY_NAME[command].changes_cluster:
+            return None
         return None if self.is_replay and BY_NAME[command].needs_cluster else self.key(command)
 
 

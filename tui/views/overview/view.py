@@ -171,6 +171,7 @@ class OverviewView(View):
             timeline=state.timeline,
             problems=state.problems,
             is_replay=state.player is not None,
+            is_for_visitor=state.settings.is_for_visitor,
             keymap=state.settings.keymap,
             glyphs=state.glyphs,
             has_common_scale=state.has_common_scale,

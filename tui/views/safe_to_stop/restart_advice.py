@@ -137,9 +137,10 @@ def _describe_wait(turn: NodeRestart, keys: Mapping[str, str], now: float) -> st
         return f"{name} {state}. Do not stop another node until it is back."
     if turn.stage is RestartStage.LEADERS_AWAY:
         leaders = "its partitions" if node.leaders_away is None else counted(node.leaders_away, "partition")
+        elect = f"Press {keys['elect']} to elect" if "elect" in keys else "Elect"
         return (
             f"{name} is in sync, but has not regained leadership of {leaders}. "
-            f"Press {keys['elect']} to elect preferred leaders, or wait a few minutes for Kafka to do it."
+            f"{elect} preferred leaders, or wait a few minutes for Kafka to do it."
         )
     uptime = age(now - (turn.back_at or now))
     if not node.behind:

@@ -166,7 +166,9 @@ class SafeToStopView(DetailedTableView):
 
     def _show_restart_advice(self) -> None:
         """Display the progress of the rolling restart and the advice on its next step."""
-        keys = {name: self.state.key(name) for name in ("elect", "put-off", "problems")}
+        keys = {name: self.state.key(name) for name in ("put-off", "problems")}
+        if not self.state.settings.is_for_visitor:
+            keys["elect"] = self.state.key("elect")
         problems = self.state.problems.by_key
         result, next_turn = self._poller.value, self._displayed_restart.next
         verdict = (

@@ -112,7 +112,8 @@ class RecordScreen(SafeModalScreen[RecordCommand | None]):
         if self._state.settings.may_change:
             more.append((self._state.key("produce"), "resend"))
         more.append((self._state.key("find-elsewhere"), "trace"))
-        yield KeyBar(_fit_key_hints([*KEYS[:2], *more, *KEYS[2:-1]], KEYS[-1], self.app.size.width))
+        rest = [key for key in KEYS[2:-1] if "export" not in key or not self._state.settings.is_for_visitor]
+        yield KeyBar(_fit_key_hints([*KEYS[:2], *more, *rest], KEYS[-1], self.app.size.width))
 
     def on_mount(self) -> None:
         self._decoder.on_change = self._schema_loaded

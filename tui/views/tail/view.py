@@ -118,6 +118,7 @@ class TailView(View):
         self._filter_draft = ""
         """The filter that was last rejected or removed, which the filter bar offers for editing."""
         self._has_chosen_start = False
+        self._linked_start = ""
         self._played_to = 0.0
         self._suspended: dict[Location, tuple[TailSpec, FilterStack, bool]] = {}
         """The tails that gave way to the records of a count's row, and that going back restores."""
@@ -220,6 +221,7 @@ class TailView(View):
     def _show_tail(self, location: Location, spec: TailSpec, filters: FilterStack, has_start: bool) -> None:
         self._topic, self._filters, self._has_chosen_start = spec.topic, filters, has_start
         self._start_location, self._is_changed_since, self._filter_draft = location, False, ""
+        self._linked_start = location.start
         self.decoder.formats = spec.formats
         self._list.reset(is_search=is_multi_topic(spec.topic))
         self.lines.stands_on_first = bool(location.start) and location.tail is None
@@ -525,6 +527,7 @@ class TailView(View):
                 raise CommandError(str(error)) from None
             self.lines.follow()
             self.away, self._has_chosen_start = None, True
+            self._linked_start = argument
             self._change_tail(self._run.spec.beginning_at(start))
             return f"Reading from {start}."
         return self._set_rate_limit(parse_rate_limit(argument))
@@ -594,7 +597,7 @@ class TailView(View):
     def linked_location(self, place: Location) -> Location:
         if place.screen != ScreenName.TAIL or not self._topic:
             return place
-        return Location(ScreenName.TAIL, self._topic, self.filter_text or None)
+        return Location(ScreenName.TAIL, self._topic, self.filter_text or None, self._linked_start)
 
     def filter_prompt(self) -> str:
         return self._filter_draft or self.filter_text
