@@ -87,6 +87,12 @@ def port(cluster, tmp_path):
             yield port
 
 
+def minutes_since_first_record(text, zone):
+    now = datetime.now(ZoneInfo(zone))
+    hour, minute = map(int, re.search(r"(\d\d):(\d\d):\d\d.*row-a", text).groups())
+    return ((now.hour - hour) * 60 + now.minute - minute) % (24 * 60)
+
+
 def shows_only(*keys):
     return lambda text: set(re.findall(r"of-(row-\w)", text)) == set(keys)
 
@@ -170,9 +176,7 @@ async def test_visitor_logs_in_follows_links_and_goes_back_beside_another_server
             await browser.until(
                 shows_only("row-a", "row-b"), f"{IS_DRAWN} && location.search == '?from=earliest'"
             )
-            now = datetime.now(ZoneInfo("Asia/Kathmandu"))
-            hour, minute = map(int, re.search(r"(\d\d):(\d\d):\d\d.*row-a", browser.text).groups())
-            assert (now.hour * 60 + now.minute - hour * 60 - minute) % (24 * 60) < 30
+            assert minutes_since_first_record(browser.text, "Asia/Kathmandu") < 30
 
             await browser.call("Page.navigate", url=f"{site}/topics/{payments}?tab=configuration")
             await browser.until(

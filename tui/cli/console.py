@@ -25,8 +25,6 @@ from ktui.tui.tty.charset import detect_charset
 from ktui.tui.tty.splash import first_frame
 
 if TYPE_CHECKING:
-    from datetime import tzinfo
-
     from ktui.adapters.changes.lock import WriteLock
     from ktui.adapters.live.feed import Feed
     from ktui.tui.application.app import KtuiApp
@@ -128,9 +126,6 @@ def run_console(
             )
             if others is not None:
                 others.mark_opened(feed, primary_address(target))
-
-            from ktui.tui.application.app import KtuiApp  # Slow, so it waits until validation has passed.
-
             settings = replace(
                 _build_settings(target, display_name, config, feed.lock),
                 first_screen=screen or ("topics" if topic else "overview"),
@@ -138,8 +133,7 @@ def run_console(
                 uses_utc=is_utc or config.uses_utc,
                 can_switch=ask is not None,
             )
-            settings = settings.for_cluster(feed.cluster_state.snapshot.cluster_id)
-            app = KtuiApp(feed, settings, zone=_visitor_zone())
+            app = _create_app(feed, settings)
         app.state.take(feed.cluster_state)  # Include the state received so far in the first frame.
         _show_connection_notes(app, target)
         app = _run_app(app, target, feed)
@@ -197,11 +191,13 @@ def _start_feed(target: ConnectionConfig, name: str, config: Config, *, has_topi
     return feed
 
 
-def _visitor_zone() -> tzinfo | None:
-    """Return the time zone of the browser that shows this console, or None for the system's."""
+def _create_app(feed: Feed, settings: ConsoleSettings) -> KtuiApp:
+    """Create the application, in the browser's time zone if it is for a web visitor."""
     from ktui.tui.actions import paths
+    from ktui.tui.application.app import KtuiApp  # Slow, so it waits until validation has passed.
 
-    return paths.visitor_zone(os.environ.get(paths.VARIABLE, "")) if terminal.is_served() else None
+    zone = paths.visitor_zone(os.environ.get(paths.VARIABLE, "")) if terminal.is_served() else None
+    return KtuiApp(feed, settings.for_cluster(feed.cluster_state.snapshot.cluster_id), zone=zone)
 
 
 def _build_settings(target: ConnectionConfig, name: str, config: Config, lock: WriteLock) -> ConsoleSettings:

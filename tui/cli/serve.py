@@ -81,11 +81,7 @@ def serve(
     stop the server.
     """
     proxy = None if public_url is None else parse_public_url(public_url)
-    context = click.get_current_context()
-    root_options: dict[str, Any] = context.find_root().obj or {}
-    for name in given.keys() & root_options.keys():
-        if context.get_parameter_source(name) is not click.core.ParameterSource.COMMANDLINE:
-            given[name] = root_options[name]
+    _inherit_root_options(given)
     connection = pop_connection_options(given)
     # Visitors' consoles cannot prompt for a password, so reject any setting that needs a prompt now.
     sys.stdin = io.StringIO()
@@ -95,17 +91,9 @@ def serve(
         from ktui.adapters.records.decoding.schemas import validate_registry_url
 
         validate_registry_url(given["schema_registry"])
-    for name in _FILE_OPTIONS:
-        if connection[name] and Path(connection[name]).is_fifo():
-            raise ConfigError(
-                f"--{name.replace('_', '-')}: must be a file, not a pipe, because the file is read again for "
-                "each visitor"
-            )
-    if not allow_remote and not is_loopback(host):
-        raise ConfigError(
-            f"--host {host} would expose the console to other machines without TLS. Add "
-            "--allow-remote to allow remote access."
-        )
+    _refuse_pipes(connection)
+    if not allow_remote:
+        _require_loopback(host)
     try:
         from ktui.tui.cli.web_login import read_token
         from ktui.tui.cli.web_server import ConsoleServer
@@ -125,6 +113,33 @@ def serve(
         reason = re.sub(r".*: (\[errno \d+\] )?", "", error.strerror or str(error))
         raise ConfigError(f"cannot listen on --host {host} --port {port}: {reason}") from None
     return 0
+
+
+def _inherit_root_options(given: dict[str, Any]) -> None:
+    """Take the options that were typed before `serve`, unless they were also typed after it."""
+    context = click.get_current_context()
+    root_options: dict[str, Any] = context.find_root().obj or {}
+    for name in given.keys() & root_options.keys():
+        if context.get_parameter_source(name) is not click.core.ParameterSource.COMMANDLINE:
+            given[name] = root_options[name]
+
+
+def _refuse_pipes(connection: dict[str, Any]) -> None:
+    """Raise ConfigError if a connection option names a pipe."""
+    for name in _FILE_OPTIONS:
+        if connection[name] and Path(connection[name]).is_fifo():
+            raise ConfigError(
+                f"--{name.replace('_', '-')}: must be a file, not a pipe, because the file is read again for "
+                "each visitor"
+            )
+
+
+def _require_loopback(host: str) -> None:
+    if not is_loopback(host):
+        raise ConfigError(
+            f"--host {host} would expose the console to other machines without TLS. Add "
+            "--allow-remote to allow remote access."
+        )
 
 
 def visitor_command(taken: dict[str, Any]) -> list[str]:
