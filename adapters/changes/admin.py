@@ -16,11 +16,11 @@ from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.cluster.model import Mode
-from ktui.adapters.records.writing.new_records import NewRecord, ProduceResult
 from ktui.frozen import frozen
 
 if TYPE_CHECKING:
     from ktui.adapters.records.writing.line_report import LineReport
+    from ktui.adapters.records.writing.new_records import NewRecord, ProduceResult
 
 
 @frozen

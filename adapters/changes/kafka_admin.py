@@ -49,7 +49,6 @@ from ktui.adapters.common.errors import (
 from ktui.adapters.common.steps import run_steps
 from ktui.adapters.groups.requests.describe_groups import group_operations
 from ktui.adapters.polling.releases import infer_release
-from ktui.adapters.records.writing.buffered_writer import BufferedWriter
 
 T = TypeVar("T")
 
@@ -241,6 +240,9 @@ class BrokerAdmin:
 
     async def writer(self, topic: TopicDescription) -> TopicWriter:
         """Create a buffered writer for the topic that respects its `max.message.bytes`, if that can be read."""
+        # Imported lazily: most changes write no records.
+        from ktui.adapters.records.writing.buffered_writer import BufferedWriter
+
         largest = topic.max_message_bytes
         if largest is None:
             largest = unknown_to_none(await best_effort(self._max_message_bytes(topic.name)))

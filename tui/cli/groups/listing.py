@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from typing import Final
+from typing import Any, Final
 
 from ktui.adapters.client.client import LinkPool
 from ktui.adapters.client.connections.config import ConnectionConfig
@@ -18,7 +18,6 @@ from ktui.adapters.polling.scope import ALL_TOPICS, COORDINATORS
 from ktui.tui.cli.colour import supports_colour
 from ktui.tui.cli.csv_output import print_csv
 from ktui.tui.cli.exits import ExitCode, print_error, print_note
-from ktui.tui.cli.groups.json import list_document
 from ktui.tui.cli.groups.list_text import list_lines
 from ktui.tui.cli.groups.opening import open_for_groups
 from ktui.tui.cli.printing import print_json, print_lines, print_read_failures
@@ -46,11 +45,11 @@ async def list_groups(
     if groups or not faults:
         save_names(target, "groups", (group.name for group in groups))
     if as_json:
-        print_json(list_document(groups, details, faults))
+        print_json(_document(groups, details, faults))
     else:
         if as_csv:
             columns = (*_CSV_COLUMNS, *(_CSV_LAG_COLUMNS if with_lag else ()))
-            print_csv(columns, list_document(groups, details, faults)["groups"])
+            print_csv(columns, _document(groups, details, faults)["groups"])
         else:
             print_lines(list_lines(groups, details, is_coloured=supports_colour()))
         print_read_failures(faults)
@@ -62,6 +61,14 @@ async def list_groups(
     if reason is not None:
         print_error(f"No consumer groups found. {reason}")
     return ExitCode.DONE
+
+
+def _document(
+    groups: Sequence[GroupListing], details: Mapping[str, GroupDetail] | None, faults: Sequence[ReadFailure]
+) -> dict[str, Any]:
+    from ktui.tui.cli.groups.json import list_document  # Imported lazily: a table does not need it.
+
+    return list_document(groups, details, faults)
 
 
 def _print_lost_records(details: Mapping[str, GroupDetail]) -> None:

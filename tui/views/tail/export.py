@@ -11,7 +11,6 @@ from ktui.adapters.common.formats import counted
 from ktui.adapters.records.decoding.decoder import Decoder
 from ktui.adapters.records.record import Record
 from ktui.tui.exports.new_files import new_export
-from ktui.tui.exports.record_json import record_line
 from ktui.tui.text.chart_data import file_stem
 from ktui.tui.text.sanitise import safe
 from ktui.tui.tty import terminal
@@ -25,6 +24,9 @@ async def export_records(records: Iterable[Record], topic: str, decoder: Decoder
 
     An existing file is never overwritten.
     """
+    # Imported lazily: its digests need msgspec, which the tail screen does not.
+    from ktui.tui.exports.record_json import record_line
+
     if terminal.is_served():
         return "Export is not available in the web view."
     path = Path(f"{file_stem(topic, now)}.jsonl")
