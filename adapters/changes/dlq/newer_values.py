@@ -64,6 +64,7 @@ class NewerValues:
         self._topic = topic
         self.replacements = dict(replacements)
         self._keys = {one.key for one in replacements.values()}
+        self._planned = {(one.key, one.value_digest) for one in replacements.values()}
         self._latest: dict[tuple[int, bytes], _Latest] = {}
         self._positions: dict[int, int] = {}
         self._missing_originals: defaultdict[int, set[int]] = defaultdict(set)
@@ -149,10 +150,11 @@ class NewerValues:
             missing.discard(record.offset)
             if record.key is None or record.key not in self._keys or record.offset < start:
                 continue
-            if not (skips_sent_back and times_sent_back(tuple(record.headers))):
-                self._latest[index, record.key] = _Latest(
-                    record.offset, record.timestamp, _digest(record.value)
-                )
+            digest = _digest(record.value)
+            # The header alone does not identify this run's records, because applications copy it to their output.
+            is_own = (record.key, digest) in self._planned and times_sent_back(tuple(record.headers))
+            if not (skips_sent_back and is_own):
+                self._latest[index, record.key] = _Latest(record.offset, record.timestamp, digest)
 
 
 def _records(fetched: RecordSet) -> Iterable[RawRecord]:

@@ -9,6 +9,7 @@ from ktui.adapters.changes.executor import ChangeExecutor
 from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.plan import OutcomeState
 from ktui.adapters.common.errors import GuardError
+from ktui.adapters.dlq.dead_letter import SENT_BACK_HEADER
 from tests.adapters.records.reading.batch_builders import SampleRecord, batch
 from tests.support.clusters.admin_cluster import AdminCluster
 from tests.support.clusters.log_cluster import NOW_MS, StoredBatch
@@ -89,6 +90,18 @@ async def test_value_that_arrives_after_the_plan_is_kept_and_no_offset_is_scanne
     assert await stage.send(plan) == (OutcomeState.INCOMPLETE, [b"10"])
     starts = [topic.partitions[0].fetch_offset for fetch in stage.cluster.fetches for topic in fetch.topics]
     assert starts == [0, 2]  # The dead letters, and then only the new record.
+
+
+@pytest.mark.parametrize(("value", "sent"), [(b"99", [b"10"]), (b"20", [b"10", b"20"])])
+async def test_late_value_is_kept_even_if_it_has_the_header_of_a_record_that_was_sent_back(
+    stage, value, sent
+):
+    """Kafka Streams copies the headers of its input to its output."""
+    plan = await stage.plan()
+    at = stage.table.high_watermark
+    data = batch([SampleRecord(at, NOW_MS, b"bob", value, [(SENT_BACK_HEADER, b"1")])])
+    stage.table.batches.append(StoredBatch(range(at, at + 1), data, [NOW_MS], NOW_MS, [value]))
+    assert (await stage.send(plan))[1] == sent
 
 
 async def test_limit_counts_only_the_dead_letters_that_are_sent(stage):
