@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Collection, Mapping, Sequence
+from contextlib import suppress
 from difflib import get_close_matches
 from functools import partial
 from typing import Final, TypeVar
@@ -130,23 +131,28 @@ async def require_group(admin: AdminClient, name: str) -> CurrentGroup:
     if name not in listed.groups:
         silent = listed.possible_coordinators(name)
         raise _not_found_error(name, silent, None if silent else await _similar_name(name, listed.groups))
-    return await _describe_group(admin, listed.groups[name])
+    return await describe_group(admin, listed.groups[name])
 
 
 async def require_groups(admin: AdminClient, names: Sequence[str]) -> list[CurrentGroup]:
     """Fetch several groups like `require_group`, but share one listing among them."""
+    return [await describe_group(admin, listed) for listed in await require_listings(admin, names)]
+
+
+async def require_listings(admin: AdminClient, names: Sequence[str]) -> list[GroupListing]:
+    """Find the coordinators of several groups. Raises RequestError if one of the groups does not exist."""
     listed = await search_groups(admin, names)
     for name in names:
         if name not in listed.groups:
             raise _not_found_error(name, listed.possible_coordinators(name))
-    return [await _describe_group(admin, listed.groups[name]) for name in names]
+    return [listed.groups[name] for name in names]
 
 
 async def fetch_group_or_new(admin: AdminClient, name: str) -> CurrentGroup:
     """Fetch a group's members and offsets, or return a new empty group if no broker can have it."""
     listed = await search_groups(admin, [name])
     if name in listed.groups:
-        return await _describe_group(admin, listed.groups[name])
+        return await describe_group(admin, listed.groups[name])
     if silent := listed.possible_coordinators(name):
         raise _not_found_error(name, silent)
     placeholder = GroupListing(name, _NO_COORDINATOR, GroupType.CLASSIC, "", None)
@@ -156,7 +162,7 @@ async def fetch_group_or_new(admin: AdminClient, name: str) -> CurrentGroup:
     )
 
 
-async def _describe_group(admin: AdminClient, listed: GroupListing) -> CurrentGroup:
+async def describe_group(admin: AdminClient, listed: GroupListing) -> CurrentGroup:
     """Read a listed group's members and offsets from its coordinator. Raises AuthorizationError if unreadable."""
     name = listed.name
 
@@ -219,7 +225,15 @@ async def reject_hidden_topics(
         raise AuthorizationError(code, error_code_name(code), text)
 
 
-async def change_group(admin: AdminClient, api: ApiKey, name: str, send: Send[T], within_s: float) -> T:
+async def change_group(
+    admin: AdminClient,
+    api: ApiKey,
+    name: str,
+    send: Send[T],
+    within_s: float,
+    *,
+    listed: GroupListing | None = None,
+) -> T:
     """Send an idempotent change to a group's coordinator, retrying while the coordinator moves.
 
     Raises `UnknownOutcomeError` if no attempt succeeded and one of them may have been appended to the coordinator's
@@ -233,7 +247,7 @@ async def change_group(admin: AdminClient, api: ApiKey, name: str, send: Send[T]
         return response
 
     try:
-        response = await send_to_coordinator(admin, api, name, send_and_note, within_s)
+        response = await send_to_coordinator(admin, api, name, send_and_note, within_s, listed)
     except AdapterError as error:
         if MAY_FOLLOW_APPEND.isdisjoint(codes):
             raise
@@ -248,16 +262,14 @@ async def change_group(admin: AdminClient, api: ApiKey, name: str, send: Send[T]
 
 
 async def send_to_coordinator(
-    admin: AdminClient, api: ApiKey, name: str, send: Send[T], within_s: float
+    admin: AdminClient, api: ApiKey, name: str, send: Send[T], within_s: float, listed: GroupListing | None
 ) -> T:
-    """Send a request to the coordinator of a group, which may be a new one.
+    """Send a request to the coordinator of a group, which may be a new one. `listed` saves a new listing.
 
     An existing group is found with ListGroups, because FindCoordinator can block while ZooKeeper is down.
     """
-    try:
-        listed = await before_change(listed_group(admin, name))
-    except NotSupportedError:  # A server without ListGroups still answers FindCoordinator.
-        listed = None
+    with suppress(NotSupportedError):  # A server without ListGroups still answers FindCoordinator.
+        listed = listed or await before_change(listed_group(admin, name))
     coordinator = None if listed is None else listed.coordinator
     return await admin.client.on_coordinator(api, name, send, coordinator=coordinator, within_s=within_s)
 

@@ -38,7 +38,7 @@ from ktui.adapters.common.errors import RequestError
 from ktui.adapters.common.formats import counted
 from ktui.adapters.common.request_errors import PreconditionError
 from ktui.adapters.common.shell_words import Positional
-from ktui.adapters.groups.model import GroupType
+from ktui.adapters.groups.model import GroupListing, GroupType
 from ktui.adapters.groups.requests.delete_groups import delete_group
 from ktui.adapters.parsing.fields import Field
 from ktui.frozen import frozen
@@ -133,10 +133,14 @@ def reject_changed_group(change: DeleteGroup, state: CurrentGroup) -> None:
         raise PreconditionError("CHANGED_MEANWHILE", text)
 
 
-async def send_deletion(context: ApplyContext, change: DeleteGroup) -> str | None:
+async def send_deletion(
+    context: ApplyContext, change: DeleteGroup, listed: GroupListing | None = None
+) -> str | None:
     """Send the request, and return why its response was lost, or None. Raises RequestError if it was refused."""
     send = partial(delete_group, group=change.group)
-    sending = change_group(context.admin, ApiKey.DELETE_GROUPS, change.group, send, context.timeout_s)
+    sending = change_group(
+        context.admin, ApiKey.DELETE_GROUPS, change.group, send, context.timeout_s, listed=listed
+    )
     result, lost = await context.await_response(sending)
     if result is not None and result.code and result.code != ErrorCode.GROUP_ID_NOT_FOUND:
         raise _request_error(change, result)

@@ -1,4 +1,8 @@
-"""Deletes several groups with one plan. No request is sent unless every group can be deleted."""
+"""Deletes several groups with one plan.
+
+Nothing is sent unless all groups pass their checks. Each is checked again just before its own request, and is kept if
+it fails then.
+"""
 
 from __future__ import annotations
 
@@ -17,7 +21,13 @@ from ktui.adapters.changes.change import (
     SubjectKind,
 )
 from ktui.adapters.changes.evidence import ChangeEvidence, Proof
-from ktui.adapters.changes.groups.coordinators import CurrentGroup, require_groups, search_groups
+from ktui.adapters.changes.groups.coordinators import (
+    CurrentGroup,
+    describe_group,
+    require_groups,
+    require_listings,
+    search_groups,
+)
 from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
 from ktui.adapters.changes.operations.delete_group import (
     DeleteGroup,
@@ -29,9 +39,11 @@ from ktui.adapters.changes.operations.delete_group import (
 from ktui.adapters.changes.optional_reads import UNKNOWN
 from ktui.adapters.changes.plan import ChangePlan, OutcomeState, PlanDraft
 from ktui.adapters.changes.preconditions import Precondition, Preconditions
+from ktui.adapters.client.client import before_change
 from ktui.adapters.client.protocol.acl_operation import AclOperation
-from ktui.adapters.common.errors import AdapterError, ConfigError
+from ktui.adapters.common.errors import AdapterError, ConfigError, NoResponseError
 from ktui.adapters.common.shell_words import Positional
+from ktui.adapters.groups.model import GroupListing
 from ktui.adapters.parsing.fields import Field, Values
 from ktui.frozen import frozen
 
@@ -52,7 +64,7 @@ class DeleteGroups(Change):
 
 
 class DeleteGroupsOperation(Operation[DeleteGroups]):
-    """The operation that deletes several empty groups concurrently, with one request per group."""
+    """The operation that deletes several empty groups, with one request per group."""
 
     name = "delete-groups"
     change = DeleteGroups
@@ -119,9 +131,14 @@ class DeleteGroupsOperation(Operation[DeleteGroups]):
         yield Precondition("group", seen, partial(require_groups, names=change.names), check)
 
     async def apply(self, context: ApplyContext, plan: ChangePlan, change: DeleteGroups) -> ChangeEvidence:
+        listings = await before_change(require_listings(context.admin, change.names))
+        queues = {listed.coordinator: _CoordinatorQueue(context) for listed in listings}
         context.report_sent(plan)
         responses = await gather_deletions(
-            {deletion.group: send_deletion(context, deletion) for deletion in change.groups}
+            {
+                deletion.group: queues[listed.coordinator].delete(deletion, listed)
+                for deletion, listed in zip(change.groups, listings, strict=True)
+            }
         )
         gone = await _wait_until_gone(
             context, {name for name, lost in responses.items() if not isinstance(lost, AdapterError)}
@@ -133,6 +150,28 @@ class DeleteGroupsOperation(Operation[DeleteGroups]):
             for name, lost in responses.items()
         }
         return combine_deletions(results, "groups", pending=OutcomeState.INCOMPLETE)
+
+
+class _CoordinatorQueue:
+    """Sends one coordinator's deletions in turn, so that none waits unchecked on the connection behind the others."""
+
+    def __init__(self, context: ApplyContext) -> None:
+        self._context = context
+        self._turn = asyncio.Lock()
+        self._unreachable: NoResponseError | None = None
+
+    async def delete(self, deletion: DeleteGroup, listed: GroupListing) -> str | None:
+        """Check the group again, and return the result of `send_deletion`."""
+        async with self._turn:
+            if self._unreachable is not None:  # Otherwise, the timeouts of all groups would add up.
+                raise self._unreachable
+            try:
+                state = await before_change(describe_group(self._context.admin, listed))
+            except NoResponseError as error:
+                self._unreachable = error
+                raise
+            reject_changed_group(deletion, state)
+            return await send_deletion(self._context, deletion, listed)
 
 
 async def _wait_until_gone(context: ApplyContext, names: set[str]) -> set[str]:

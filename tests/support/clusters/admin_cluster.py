@@ -176,6 +176,16 @@ class AdminCluster(LogCluster):
     def _describe_groups(self, broker: int, request: Any) -> Values:
         return {"groups": [self._group(broker, name) for name in request.groups]}
 
+    def _delete_groups(self, broker: int, request: Any) -> Values:
+        (name,) = request.groups_names
+        if broker != self.coordinator:
+            code = ErrorCode.NOT_COORDINATOR
+        elif name in self.active_groups:
+            code = ErrorCode.NON_EMPTY_GROUP
+        else:
+            code = ErrorCode.GROUP_ID_NOT_FOUND if self.groups.pop(name, None) is None else 0
+        return {"results": [{"group_id": name, "error_code": code}]}
+
     def _offset_fetch(self, broker: int, request: Any) -> Values:
         def fetch(group: Any) -> Values:
             committed = defaultdict(list)
@@ -223,6 +233,7 @@ _HANDLERS: Final[Mapping[int, tuple[int, Callable[[AdminCluster, int, Any], Valu
     ApiKey.FIND_COORDINATOR: (4, AdminCluster._find_coordinator),
     ApiKey.LIST_GROUPS: (5, lambda cluster, broker, request: cluster._list_groups(broker, request)),
     ApiKey.DESCRIBE_GROUPS: (5, AdminCluster._describe_groups),
+    ApiKey.DELETE_GROUPS: (2, AdminCluster._delete_groups),
     ApiKey.OFFSET_FETCH: (8, AdminCluster._offset_fetch),
     ApiKey.OFFSET_COMMIT: (8, AdminCluster._offset_commit),
 }

@@ -4,11 +4,15 @@ from __future__ import annotations
 
 import pytest
 
+from ktui.adapters.changes.executor import ChangeExecutor
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.operations.delete_group import DeleteGroup
 from ktui.adapters.changes.operations.delete_groups import DeleteGroups
 from ktui.adapters.changes.plan import ChangeOutcome, OutcomeState
-from ktui.adapters.common.errors import RequestError
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.common.errors import NoResponseError, RequestError
 from tests.adapters.changes.operations.group_stage import Stage
+from tests.support.clusters.admin_cluster import AdminCluster
 
 BOTH = DeleteGroups((DeleteGroup("billing"), DeleteGroup("audit")))
 
@@ -43,3 +47,42 @@ async def test_groups_that_are_still_listed_do_not_count_as_deleted(stage: Stage
     outcome = await stage.do(BOTH)
     assert (outcome.state, outcome.sentence) == (OutcomeState.INCOMPLETE, "Deleted 0 of 2 groups.")
     assert ["still listed" in note for note in outcome.notes] == [True, True]
+
+
+async def delete_all(cluster: AdminCluster, paths) -> ChangeOutcome:
+    cluster.create("orders")
+    cluster.groups = {name: {("orders", 0): 1} for name in ("a", "b", "c", "d")}
+    executor = ChangeExecutor(BrokerAdmin(cluster.pool), cluster.target, paths=paths)
+    plan = await executor.plan(DeleteGroups(tuple(map(DeleteGroup, cluster.groups))))
+    return await executor.apply(plan, typed="delete 4 groups")
+
+
+@pytest.mark.parametrize(("topic", "kept"), [("payments", ["c"]), ("orders", [])])
+async def test_group_is_kept_if_it_gains_a_topic_while_the_others_are_deleted(paths, topic, kept) -> None:
+    cluster = AdminCluster()
+
+    def commit(api: int) -> None:
+        if api == ApiKey.DELETE_GROUPS and "a" in cluster.groups:
+            cluster.groups["c"][topic, 0] = 5
+
+    cluster.before_request = commit
+    outcome = await delete_all(cluster, paths)
+    assert list(cluster.groups) == kept
+    assert outcome.state is (OutcomeState.INCOMPLETE if kept else OutcomeState.DONE)
+    assert any("c was not deleted: it has gained offsets" in note for note in outcome.notes) is bool(kept)
+
+
+async def test_coordinator_that_stops_responding_is_not_awaited_again_for_each_group(paths) -> None:
+    unanswered: set[str] = set()
+
+    class HangingCluster(AdminCluster):
+        async def respond(self, broker, api, request, timeout_s):
+            if api == ApiKey.DESCRIBE_GROUPS and "a" not in self.groups:
+                unanswered.update(request.groups)
+                raise NoResponseError("no response in time")
+            return await super().respond(broker, api, request, timeout_s)
+
+    cluster = HangingCluster()
+    outcome = await delete_all(cluster, paths)
+    assert (outcome.sentence, list(cluster.groups)) == ("Deleted 1 of 4 groups.", ["b", "c", "d"])
+    assert unanswered == {"b"}
