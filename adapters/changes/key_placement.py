@@ -130,7 +130,6 @@ async def sample_key_placement(
 ) -> KeyPlacement:
     """Read the offsets and then the newest records of a few partitions, allowing `within_s` for each step."""
     # Imported lazily: the readers are slow to load, and most input needs no sample.
-    from ktui.adapters.changes.dlq.targets import best_fit, sampled_keys
     from ktui.adapters.dlq.topic_log import TopicLog
 
     log, denials = TopicLog(admin, topic), list[AuthorizationError]()
@@ -147,13 +146,32 @@ async def sample_key_placement(
     leaders = log.reader.leaders
     spans = await _read_spans(admin, topic, leaders, within_s)
     longest = sorted(filter(spans.get, spans), key=lambda one: -len(spans[one]))[:_SAMPLED_PARTITIONS]
-    blocks = await best_effort_each(read, _by_leader(topic.name, longest, leaders), within_s=within_s)
+    requests = list(_by_leader(topic.name, longest, leaders))
+    blocks = await best_effort_each(read, requests, within_s=within_s)
     records = [record for block in blocks if block is not UNKNOWN for record in block]
     if not records and (UNKNOWN in blocks or len(spans) < len(topic.partitions)):
         return KeyPlacement(topic, is_compacted, is_denied=bool(denials))
-    records.sort(key=lambda record: record.timestamp, reverse=True)
+    placement = _infer_placement(topic, records, is_compacted=is_compacted)
+    if placement.fit is None or placement.fit.is_certain:
+        return placement
+    # A leader omits a large batch unless it comes first in the fetch, and a key or two can fit by chance.
+    answered = {
+        one for led, block in zip(requests, blocks, strict=True) if block is not UNKNOWN for one in led
+    }
+    omitted = sorted(answered - {record.partition for record in records})
+    blocks = await best_effort_each(read, [[one] for one in omitted], within_s=within_s)
+    records += (record for block in blocks if block is not UNKNOWN for record in block)
+    return _infer_placement(topic, records, is_compacted=is_compacted)
+
+
+def _infer_placement(
+    topic: TopicDescription, records: Iterable[Record], *, is_compacted: bool | None
+) -> KeyPlacement:
+    from ktui.adapters.changes.dlq.targets import best_fit, sampled_keys
+
+    newest = sorted(records, key=lambda record: record.timestamp, reverse=True)
     # Tombstones may come from an earlier attempt with the wrong partitioner, so they are the last resort.
-    samples = sampled_keys(record for record in records if record.value is not None) or sampled_keys(records)
+    samples = sampled_keys(record for record in newest if record.value is not None) or sampled_keys(newest)
     count = len(topic.partitions)
     if (fit := best_fit(samples, count)) is None:
         return KeyPlacement(topic, is_compacted, samples)

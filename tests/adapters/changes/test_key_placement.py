@@ -86,6 +86,31 @@ async def test_key_goes_where_the_topic_has_it_after_one_sample(users, place, po
     assert (users.notes, len(users.cluster.fetches)) == ([], len(users.cluster.brokers))
 
 
+async def test_large_records_do_not_leave_the_partitioner_to_one_key_that_fits_by_chance(
+    users, monkeypatch
+) -> None:
+    """A leader returns an oversized batch only for the first partition of a fetch."""
+    fetch = users.cluster._fetch
+
+    async def fetch_first_only(broker, request):
+        response = await fetch(broker, request)
+        for partition in response["responses"][0]["partitions"][1:]:
+            partition["records"] = b""
+        return response
+
+    monkeypatch.setattr(users.cluster, "_fetch", fetch_first_only)
+    for log in users.logs:
+        log.leader = 1
+    candidates = [b"user-%d" % number for number in range(200)]
+    for index, log in enumerate(users.logs):
+        fits_java = index == 0
+        key = next(
+            key for key in candidates if crc32(key) % 6 == index and (java(key) % 6 == index) is fits_java
+        )
+        log.append([(key, b"v" * 300_000)])
+    await users.assert_placed(crc32)
+
+
 async def test_tombstones_are_evidence_only_if_there_is_no_other(users) -> None:
     users.fill(crc32, value=None)
     await users.assert_placed(crc32)
