@@ -7,33 +7,27 @@ from __future__ import annotations
 
 import contextlib
 import hashlib
-import http.client
 import json
 import os
 import shlex
 import shutil
 import signal
-import ssl
 import subprocess
 import time
-import urllib.error
-import urllib.request
 from abc import ABC, abstractmethod
 from collections.abc import Sequence
 from http import HTTPStatus
 from typing import Final
 from urllib.parse import SplitResult, unquote, urlsplit
 
-from ktui import __version__
 from ktui.adapters.alerts.model import Alert
 from ktui.adapters.alerts.payloads import alert_document, alertmanager_payload, webhook_document
 from ktui.adapters.common.errors import AdapterError, ConfigError
 from ktui.adapters.common.login_backoff import LoginBackoff
 from ktui.adapters.common.secret import Secret
-from ktui.adapters.common.web_address import parse_web_address
-from ktui.adapters.tunnels.http_responses import HttpFailure, classify_failure, retry_after_s
-from ktui.adapters.tunnels.json_client import describe_http_error
-from ktui.adapters.tunnels.web import NoRedirects, create_opener
+from ktui.adapters.common.web_address import WebAddress, parse_web_address
+from ktui.adapters.http.client import HttpClient
+from ktui.adapters.http.errors import HttpError, Outcome, status_error
 
 RESPONSE_TIMEOUT_S: Final = 10.0
 COMMAND_TIMEOUT_S: Final = 30.0
@@ -95,6 +89,14 @@ class WebReceiver(Receiver):
         parts = urlsplit(text)
         host = parts.netloc.rpartition("@")[2]
         self._url = Secret(parts._replace(netloc=host, fragment="").geturl())
+        # The credentials are not in the address, because they have their own backoff. The caller waits after a 429.
+        self._client = HttpClient(
+            WebAddress(self._url.reveal()),
+            RESPONSE_TIMEOUT_S,
+            throttle_limit_s=0,
+            max_bytes=None,
+            ca_advice="set SSL_CERT_FILE to its CA certificate",
+        )
         self._secrets = _possible_secrets(parts, self._credentials)
         self.wants_all = parts.path.rstrip("/").endswith(ALERTMANAGER_PATH)
         super().__init__(f"{'Alertmanager' if self.wants_all else 'webhook'} {host}", self._url.reveal())
@@ -112,41 +114,26 @@ class WebReceiver(Receiver):
         Raises AlertRejectedError if the receiver rejects the request, and AlertDeliveryError for other failures.
         """
         if self._tries.wait_s:
-            raise AlertRejectedError(_describe_status(HTTPStatus.UNAUTHORIZED))
-        headers = {"Content-Type": "application/json", "User-Agent": f"ktui/{__version__}"}
+            raise _delivery_error(status_error(HTTPStatus.UNAUTHORIZED))
+        headers = {}
         if self._credentials is not None:
             headers["Authorization"] = f"Basic {self._credentials.reveal()}"
-        request = urllib.request.Request(self._url.reveal(), json.dumps(document).encode(), headers)
         try:
-            create_opener(None, NoRedirects).open(request, timeout=RESPONSE_TIMEOUT_S).close()
-        except urllib.error.HTTPError as error:
-            response = self._response_excerpt(error)
-            if error.code == HTTPStatus.UNAUTHORIZED and self._credentials is not None:
+            self._client.request("", json.dumps(document).encode(), headers=headers)
+        except HttpError as error:
+            if error.status == HTTPStatus.UNAUTHORIZED and self._credentials is not None:
                 # Unlike other clients, this one never gives up on its credentials, because the user would not
                 # notice.
                 self._tries.refusals = min(self._tries.refusals, 1)
                 self._tries.record_rejection()
             failure = _delivery_error(error)
-            failure.response = response
+            failure.response = self._response_excerpt(error.body)
             raise failure from None
-        except (OSError, http.client.HTTPException, UnicodeError) as error:
-            cause = error.reason if isinstance(error, urllib.error.URLError) else error
-            if isinstance(cause, ssl.SSLCertVerificationError):
-                message = (
-                    f"its certificate is not trusted ({cause.verify_message}); set SSL_CERT_FILE to its CA "
-                    "certificate"
-                )
-                raise AlertDeliveryError(message) from None
-            raise AlertDeliveryError(describe_http_error(cause)) from None
         self._tries.record_success()
 
-    def _response_excerpt(self, error: urllib.error.HTTPError) -> str:
-        """Close an error response and return its start on one line, masking any secret that the server echoed."""
-        try:
-            with error:
-                text = error.read1(_MAX_RESPONSE_BYTES).decode(errors="replace")
-        except (OSError, http.client.HTTPException):
-            return ""
+    def _response_excerpt(self, body: bytes) -> str:
+        """Return the start of an error response on one line, masking any secret that the server echoed."""
+        text = body[:_MAX_RESPONSE_BYTES].decode(errors="replace")
         for secret in self._secrets:
             text = text.replace(secret.reveal(), "***")
         return " ".join(text.split())[:_EXCERPT_LENGTH]
@@ -163,18 +150,14 @@ def _possible_secrets(url: SplitResult, credentials: Secret | None) -> list[Secr
     return [Secret(part) for part in sorted({*parts, *map(unquote, parts)}, key=len, reverse=True) if part]
 
 
-def _delivery_error(error: urllib.error.HTTPError) -> AlertDeliveryError:
-    """Return the exception for an error response. An alert is resent after any of them: a duplicate beats a loss."""
-    meaning = classify_failure(error.code)
-    is_outage = meaning is HttpFailure.OUTCOME_UNKNOWN or error.code >= HTTPStatus.INTERNAL_SERVER_ERROR
+def _delivery_error(error: HttpError) -> AlertDeliveryError:
+    """Return the exception for a failed request. An alert is resent after any of them: a duplicate beats a loss."""
+    if error.status is None:
+        return AlertDeliveryError(str(error))
+    is_outage = error.outcome is Outcome.UNKNOWN or error.status >= HTTPStatus.INTERNAL_SERVER_ERROR
     error_class = AlertDeliveryError if is_outage else AlertRejectedError
-    wait_s = retry_after_s(error) if meaning is HttpFailure.THROTTLED else None
-    return error_class(_describe_status(error.code), retry_after_s=wait_s)
-
-
-def _describe_status(code: int) -> str:
-    """Return the failure message for an HTTP status code."""
-    return f"it returned HTTP {code} {http.client.responses.get(code, '')}".strip()
+    wait_s = error.retry_after_s if error.outcome is Outcome.THROTTLED else None
+    return error_class(f"it returned {error}", retry_after_s=wait_s)
 
 
 class CommandReceiver(Receiver):
@@ -210,7 +193,9 @@ class CommandReceiver(Receiver):
                 self._argv, stdin=subprocess.PIPE, stdout=_STDERR, start_new_session=True
             )
         except OSError as error:
-            raise AlertDeliveryError(f"it cannot be started: {describe_http_error(error)}") from None
+            raise AlertDeliveryError(
+                f"it cannot be started: {(error.strerror or str(error)).lower()}"
+            ) from None
         with process:
             try:
                 process.communicate(line, timeout=COMMAND_TIMEOUT_S)

@@ -1,18 +1,12 @@
-"""Fetches OAuth tokens from an HTTP token endpoint or from a file.
-
-This module is imported lazily, because it loads the HTTP stack, which most runs do not need.
-"""
+"""Fetches OAuth tokens from an HTTP token endpoint or from a file."""
 
 from __future__ import annotations
 
 import base64
-import http.client
 import json
 import re
 import time
-import urllib.error
 import urllib.parse
-import urllib.request
 from collections.abc import Callable
 from typing import Final
 
@@ -29,16 +23,16 @@ from ktui.adapters.authentication.tls import create_https_context
 from ktui.adapters.common.errors import ConfigError, FailureKind
 from ktui.adapters.common.secret import Secret
 from ktui.adapters.common.text_files import read_text
-from ktui.adapters.tunnels.http_responses import describe_wait, rate_limit_for
+from ktui.adapters.common.web_address import WebAddress
+from ktui.adapters.http.client import HttpClient
+from ktui.adapters.http.errors import HttpError
 from ktui.adapters.tunnels.tunnel import Tunnel
-from ktui.adapters.tunnels.web import NoRedirects, create_opener
 
 _TIMEOUT_S: Final = 10.0
 _THROTTLE_LIMIT_S: Final = 5.0
 """The longest wait for the endpoint's rate limit, which leaves a connection time to authenticate."""
 _MAX_RESPONSE_BYTES: Final = 1 << 20
 _OAUTH_URN: Final = "urn:ietf:params:oauth"
-_REDIRECT_STATUSES: Final = range(300, 400)
 _REJECTION_STATUSES: Final = frozenset({400, 401, 403})
 """The HTTP statuses that mean the client ID or secret was rejected (RFC 6749, 5.2)."""
 _ERROR_CODE: Final = re.compile("[a-z_]{1,40}")
@@ -63,7 +57,15 @@ def fetch_oauth_token(
             ) from None
         return Secret(text.strip()), 0.0
     tls = create_https_context(trust()) if trust is not None and url.scheme == "https" else None
-    body = _send_request(_build_request(credentials), endpoint, create_opener(via, NoRedirects, tls=tls))
+    client = HttpClient(
+        WebAddress(credentials.token_url),
+        _TIMEOUT_S,
+        via,
+        tls,
+        throttle_limit_s=_THROTTLE_LIMIT_S,
+        max_bytes=_MAX_RESPONSE_BYTES,
+    )
+    body = _request_token(client, credentials, endpoint)
     # Java also accepts `id_token`.
     token, lifetime = body.get("access_token") or body.get("id_token"), body.get("expires_in")
     if not isinstance(token, str) or not token:
@@ -85,9 +87,10 @@ def _parse_lifetime(value: object) -> float:
         return 0.0
 
 
-def _build_request(credentials: OAuthLogin) -> urllib.request.Request:
-    """Build the POST request for the token endpoint. Raises ConfigError if the assertion file cannot be read."""
-    fields, headers = {"grant_type": "client_credentials"}, {"Accept": "application/json"}
+def _build_request(credentials: OAuthLogin) -> tuple[bytes, dict[str, str]]:
+    """Build the body and headers of a token request. Raises ConfigError if the assertion file cannot be read."""
+    fields = {"grant_type": "client_credentials"}
+    headers = {"Content-Type": "application/x-www-form-urlencoded"}
     if credentials.assertion is None:
         headers["Authorization"] = f"Basic {_basic_credentials(credentials)}"
     else:
@@ -100,7 +103,7 @@ def _build_request(credentials: OAuthLogin) -> urllib.request.Request:
             fields |= {"client_id": credentials.client_id} if credentials.client_id else {}
     if credentials.scope:
         fields["scope"] = credentials.scope
-    return urllib.request.Request(credentials.token_url, urllib.parse.urlencode(fields).encode(), headers)
+    return urllib.parse.urlencode(fields).encode(), headers
 
 
 def _basic_credentials(credentials: OAuthLogin) -> str:
@@ -111,47 +114,34 @@ def _basic_credentials(credentials: OAuthLogin) -> str:
     return base64.b64encode(":".join(pair).encode()).decode()
 
 
-def _send_request(
-    request: urllib.request.Request, endpoint: str, url_opener: urllib.request.OpenerDirector
-) -> dict[str, object]:
-    """Send a token request and return the JSON object in the response. Raises TokenError on any failure."""
-
-    def send() -> object:
-        with url_opener.open(request, timeout=_TIMEOUT_S) as response:
-            return json.loads(response.read(_MAX_RESPONSE_BYTES))
-
+def _request_token(client: HttpClient, credentials: OAuthLogin, endpoint: str) -> dict[str, object]:
+    """Send a token request and return the JSON object in the response. Raises TokenError if it fails."""
+    form, headers = _build_request(credentials)
     try:
-        body = rate_limit_for(endpoint).run(send, _THROTTLE_LIMIT_S)
-    except urllib.error.HTTPError as error:
-        with error:
-            raise _http_error(error, endpoint) from None
-    except urllib.error.URLError as error:
-        raise TokenError(f"cannot get a token from {endpoint}: {error.reason}") from None
-    except (OSError, http.client.HTTPException) as error:
-        raise TokenError(f"cannot get a token from {endpoint}: {error}") from None
-    except ValueError:
+        body = json.loads(client.request("", form, headers=headers))
+    except HttpError as error:
+        raise _token_error(error, endpoint) from None
+    except (ValueError, RecursionError):
         raise TokenError(f"cannot get a token from {endpoint}: the response is not JSON") from None
     if not isinstance(body, dict):
         raise TokenError(f"cannot get a token from {endpoint}: the response is not a JSON object")
     return body
 
 
-def _http_error(response: urllib.error.HTTPError, endpoint: str) -> TokenError:
-    """Translate an error response of the token endpoint."""
-    message = f"cannot get a token from {endpoint}: HTTP {response.code} {response.reason}"
-    if response.code in _REDIRECT_STATUSES:
-        return TokenError(f"{message}; ktui does not follow redirects, which could expose the client secret")
-    if response.code not in _REJECTION_STATUSES:
-        return TokenError(message + describe_wait(response))
-    code = _read_error_code(response)
+def _token_error(error: HttpError, endpoint: str) -> TokenError:
+    """Translate a failed request to the token endpoint."""
+    message = f"cannot get a token from {endpoint}: {error}{error.wait_clause}"
+    if error.status not in _REJECTION_STATUSES:
+        return TokenError(message)
+    code = _read_error_code(error.body)
     kind = FailureKind.TOKEN_SCOPE if code == "invalid_scope" else FailureKind.TOKEN_ENDPOINT
     return TokenRejectedError(f"{message} ({code})" if code else message, kind=kind)
 
 
-def _read_error_code(response: urllib.error.HTTPError) -> str | None:
+def _read_error_code(body: bytes) -> str | None:
     """Return the `error` field of a response (RFC 6749, 5.2). Free text is left out, as it may quote the secret."""
     try:
-        code = json.loads(response.read(_MAX_RESPONSE_BYTES))["error"]
-    except (OSError, http.client.HTTPException, ValueError, LookupError, TypeError, RecursionError):
+        code = json.loads(body)["error"]
+    except (ValueError, LookupError, TypeError, RecursionError):
         return None
     return code if isinstance(code, str) and _ERROR_CODE.fullmatch(code) else None

@@ -12,6 +12,7 @@ from ktui.adapters.common.errors import (
     AdapterError,
     AuthorizationError,
     ConnectionLostError,
+    NoResponseError,
     ProtocolError,
     RequestError,
     UnknownOutcomeError,
@@ -19,7 +20,7 @@ from ktui.adapters.common.errors import (
 from ktui.adapters.connectors.model import FAILED, SINK, Connector, ConnectorTask
 from ktui.adapters.connectors.secrets import mask_config, mask_secrets
 from ktui.adapters.connectors.topic_pattern import topic_pattern
-from ktui.adapters.tunnels.http_responses import HttpFailure, classify_failure
+from ktui.adapters.http.errors import HttpError, Outcome
 
 REBALANCING: Final = "REBALANCING"
 NO_SUCH_CLASS: Final = "Failed to find any class"
@@ -106,8 +107,14 @@ def _first_setting(config: Mapping[str, Any], *names: str) -> str | None:
     return next((str(config[name]) for name in names if config.get(name)), None)
 
 
-def worker_http_error(url: str, code: int, body: bytes, *, is_change: bool, wait: str = "") -> AdapterError:
-    """Return the exception that corresponds to a worker's HTTP error response."""
+def worker_http_error(url: str, error: HttpError, *, is_change: bool, sent_config: bool) -> AdapterError:
+    """Return the exception that corresponds to a failed request to a worker."""
+    if error.outcome is Outcome.NOT_SENT:
+        return NoResponseError(f"Cannot connect to the Connect worker at {url}: {error}.")
+    if error.status is None:
+        return ConnectionLostError(f"{url} did not respond: {error}.")
+    code = error.status
+    body = error.body
     detail = _error_detail(body)
     match code:
         case 401:
@@ -135,12 +142,12 @@ def worker_http_error(url: str, code: int, body: bytes, *, is_change: bool, wait
                 "is elected"
             )
             return ConnectionLostError(text + detail)
-        case _ if is_change and classify_failure(code, body) is HttpFailure.OUTCOME_UNKNOWN:
-            # Without the detail, which may quote the secrets of the request.
-            return UnknownOutcomeError(f"{url} returned HTTP {code} and did not confirm the change.")
-        case _ if 300 <= code < 400:
+        case _ if is_change and error.outcome is Outcome.UNKNOWN:
+            ending = "." if sent_config else detail  # The detail may quote the config's secrets.
+            return UnknownOutcomeError(f"{url} returned HTTP {code} and did not confirm the change{ending}")
+        case _ if error.is_redirect:
             return ProtocolError(f"{url} redirects to another URL (HTTP {code}); use that URL instead.")
-    return RequestError(code, f"HTTP_{code}", f"{url} returned HTTP {code}{wait}{detail}")
+    return RequestError(code, f"HTTP_{code}", f"{url} returned HTTP {code}{error.wait_clause}{detail}")
 
 
 def _error_detail(body: bytes) -> str:

@@ -6,11 +6,9 @@ The connector list is polled repeatedly, so parsed entries are cached and reused
 from __future__ import annotations
 
 import asyncio
-import http.client
 import json
 import re
 import time
-import urllib.error
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from contextlib import suppress
 from functools import partial
@@ -46,10 +44,9 @@ from ktui.adapters.connectors.responses import (
     worker_http_error,
 )
 from ktui.adapters.connectors.secrets import mask_config, mask_secrets
-from ktui.adapters.tunnels.http_responses import describe_wait
-from ktui.adapters.tunnels.json_client import JsonHttpClient, describe_http_error
+from ktui.adapters.http.client import HttpClient
+from ktui.adapters.http.errors import HttpError
 from ktui.adapters.tunnels.tunnel import Tunnel
-from ktui.adapters.tunnels.web import NoRedirects
 
 PasswordLookup = Callable[[str], frozenset[str] | None]
 """A function that returns the config names a connector class declares as passwords, or None if that is unavailable."""
@@ -425,26 +422,18 @@ class ConnectRestClient:
         """Create a client. Raises ConfigError if the certificates are unusable."""
         self.url = address.url
         # The worker's callers give up after the timeout, and a change must not be resent after that.
-        self._server = JsonHttpClient(
-            address, timeout_s, via, create_https_context(tls), NoRedirects, throttle_limit_s=timeout_s / 2
+        self._server = HttpClient(
+            address, timeout_s, via, create_https_context(tls), throttle_limit_s=timeout_s / 2
         )
 
     def request(self, method: str, path: str, sent: Secret | None = None) -> Any:
         """Send a request with the optional JSON body `sent`, and return the parsed response, or None if it is empty."""
         try:
             body = self._server.request(path, None if sent is None else sent.reveal().encode(), method)
-        except urllib.error.HTTPError as error:
+        except HttpError as error:
             is_change = method != "GET" and path.startswith("/connectors")
-            with error:
-                raise worker_http_error(
-                    self.url, error.code, error.read(), is_change=is_change, wait=describe_wait(error)
-                ) from None
-        except urllib.error.URLError as error:
-            raise NoResponseError(
-                f"Cannot connect to the Connect worker at {self.url}: {describe_http_error(error.reason)}."
-            ) from None
-        except (OSError, UnicodeError, http.client.HTTPException) as error:
-            raise ConnectionLostError(f"{self.url} did not respond: {describe_http_error(error)}.") from None
+            sent_config = sent is not None and method != "PATCH"  # Only offsets are patched.
+            raise worker_http_error(self.url, error, is_change=is_change, sent_config=sent_config) from None
         try:
             return json.loads(body) if body else None
         except (ValueError, RecursionError):

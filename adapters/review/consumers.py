@@ -141,7 +141,9 @@ async def read_traffic(
 
     async def read_broker(broker: int) -> None:
         try:
-            counters = await MetricsEndpoint(config.metrics_urls[broker], config.via).fetch()
+            counters = await MetricsEndpoint(
+                config.metrics_urls[broker], config.via, config.metrics_trust
+            ).fetch()
         except AdapterError as error:
             faults.append(ReadFailure.from_error("metrics", broker_location(broker), error, time.time()))
             return

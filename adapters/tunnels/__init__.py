@@ -2,7 +2,7 @@
 
 Start with `tunnel.py`. A `Tunnel` has one blocking `open` method, which is meant to run on a thread. Host names
 are resolved at the far end, TLS runs end to end, and no local port is bound. `parse.py` builds a tunnel from
-`--via`. `web.py` and `json_client.py` make HTTP requests, with or without a tunnel.
+`--via`.
 
 If no socket can be opened, `open` raises TunnelError with the reason. For SSH, the reason is the `failure_reason`
 of the master connection. A caller that loses an open socket calls `explain_error`. If the error says only that

@@ -199,7 +199,7 @@ class UpgradeCheck:
         urls = self._config.metrics_urls_for(dict.fromkeys(_broker_ids(facts)) | facts.snapshot.hosts)
         for broker in sorted(urls.keys() & _broker_ids(facts)):
             self._progress(f"reading the metrics of broker {broker}")
-            endpoint = MetricsEndpoint(urls[broker], self._config.via)
+            endpoint = MetricsEndpoint(urls[broker], self._config.via, self._config.metrics_trust)
             try:
                 if served := await endpoint.fetch_parsed(JOLOKIA_REQUEST, parse_request_metrics):
                     requests[broker] = served

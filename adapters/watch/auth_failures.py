@@ -6,11 +6,8 @@ Without this, a watcher that is restarted every ten seconds would get its accoun
 from __future__ import annotations
 
 import hashlib
-import io
 import os
-import urllib.error
 from dataclasses import replace
-from email.message import Message
 from http import HTTPStatus
 from math import inf, isinf
 from typing import Any, Final
@@ -21,6 +18,7 @@ from ktui.adapters.common.errors import AllAddressesFailedError, ConnectError, C
 from ktui.adapters.common.login_backoff import LOGIN_BACKOFFS_S
 from ktui.adapters.common.secret import Secret
 from ktui.adapters.common.web_address import WebAddress
+from ktui.adapters.http.errors import status_error
 from ktui.adapters.tunnels.login_gate import CredentialsRejectedError, login_gate_for
 from ktui.adapters.watch.state_store import WatchStateStore
 from ktui.frozen import frozen
@@ -114,11 +112,14 @@ class ConnectAuthTracker:
         self._failure_store = AuthFailureStore(
             memory, f"login-{hashlib.sha256(address.url.encode()).hexdigest()[:12]}"
         )
-        self._url, self._login, self._turns = address.url, login, login_gate_for(address)
+        self._login = login
+        self._turns = login_gate_for(address)
         failures = self._failure_store.failures_for(login)
         if failures is not None and failures.count > self._turns.tries.refusals:
             self._turns.restore(
-                failures.count, failures.wait_s(now), CredentialsRejectedError(self._unauthorized_error)
+                failures.count,
+                failures.wait_s(now),
+                CredentialsRejectedError(status_error(HTTPStatus.UNAUTHORIZED).copy),
             )
         self._count = self._turns.tries.refusals
 
@@ -130,11 +131,6 @@ class ConnectAuthTracker:
             self._failure_store.record_failure(self._login, HTTPStatus.UNAUTHORIZED.phrase, tries.wait_s, now)
         elif self._count < before:
             self._failure_store.record_success()
-
-    def _unauthorized_error(self) -> Exception:
-        """Build the HTTP 401 error that stands in for a rejection from before the restart."""
-        status = HTTPStatus.UNAUTHORIZED
-        return urllib.error.HTTPError(self._url, status.value, status.phrase, Message(), io.BytesIO())
 
 
 def failed_before_authentication(error: Exception | None) -> bool:

@@ -183,7 +183,11 @@ class ConnectionConfig:
         """Return the TLS settings for the Connect workers, or None if none uses HTTPS. Raises ConfigError."""
         return self._https_trust(CONNECT_HOST_CHECK, [address.url for address in self.connect])
 
-    def _https_trust(self, host_check: str, urls: list[str]) -> TlsSettings | None:
+    def metrics_trust(self, url: str) -> TlsSettings | None:
+        """Return the TLS settings for a metrics URL, or None if it does not use HTTPS. Raises ConfigError."""
+        return self._https_trust(None, [url])
+
+    def _https_trust(self, host_check: str | None, urls: list[str]) -> TlsSettings | None:
         """Return the brokers' CAs and client certificate for a service. They apply even if the brokers use no TLS."""
         if not any("https://" in url.lower() for url in urls):
             return None

@@ -6,30 +6,27 @@ Each request runs in a thread, so a request that hangs blocks nothing else.
 from __future__ import annotations
 
 import asyncio
-import http.client
 import time
-import urllib.error
-import urllib.request
 from collections import Counter
 from collections.abc import Callable
 from dataclasses import replace
-from functools import partial
+from functools import cached_property
 from typing import Final, TypeVar
 from urllib.parse import urlsplit
 
+from ktui.adapters.authentication.security import TlsSettings
+from ktui.adapters.authentication.tls import create_https_context
 from ktui.adapters.cluster.model import ClusterSnapshot, broker_location
 from ktui.adapters.common.daemon_thread import start
 from ktui.adapters.common.errors import AdapterError, ConfigError, NoResponseError, ProtocolError
-from ktui.adapters.common.formats import format_limit
-from ktui.adapters.common.secret import Secret
 from ktui.adapters.common.web_address import parse_web_address
+from ktui.adapters.http.client import HttpClient
+from ktui.adapters.http.errors import HttpError, Outcome, ResponseTooLargeError
 from ktui.adapters.polling.poller import Poller, PollState
 from ktui.adapters.rates.exact import BrokerCounters, ExactRates
 from ktui.adapters.rates.metrics_text import full_jolokia_request, parse_jolokia, parse_prometheus
-from ktui.adapters.tunnels.login_gate import CredentialsRejectedError, login_gate_for
 from ktui.adapters.tunnels.redaction import redact_url_credentials
 from ktui.adapters.tunnels.tunnel import Tunnel
-from ktui.adapters.tunnels.web import NoRedirects, create_opener
 
 T = TypeVar("T")
 
@@ -63,10 +60,13 @@ class MetricsEndpoint:
     A request that times out continues in its thread, and no second request starts until it ends.
     """
 
-    def __init__(self, url: str, via: Tunnel | None = None) -> None:
+    def __init__(
+        self, url: str, via: Tunnel | None = None, trust: Callable[[str], TlsSettings | None] = lambda _: None
+    ) -> None:
         """Validate the URL, which may contain credentials. Raises ConfigError if it is invalid.
 
-        A URL that contains /jolokia is queried as Jolokia, and any other as Prometheus text.
+        A URL that contains /jolokia is queried as Jolokia, and any other as Prometheus text. `trust` returns the
+        TLS settings for a URL.
         """
         check_url(url)
         self._address = parse_web_address(url, "metrics address: expected http://HOST:PORT/…")
@@ -75,6 +75,7 @@ class MetricsEndpoint:
             parts = parts._replace(path=f"{parts.path}/")
         self._url = parts._replace(netloc=parts.netloc.rpartition("@")[2]).geturl()
         self._via = via
+        self._trust = trust
         self._in_flight: asyncio.Future[BrokerCounters | Exception] | None = None
         self.read_at = 0.0
         """The `time.monotonic()` at which the last counters were read, regardless of when they are processed."""
@@ -111,34 +112,49 @@ class MetricsEndpoint:
 
     async def fetch_parsed(self, jolokia_body: bytes, parse: Callable[[str], T]) -> T:
         """Return other metrics than the counters, parsed in a thread. Raises NoResponseError like `fetch`."""
-        request = partial(_request_text, self._url, self._via, self._address.login, jolokia_body)
-        reading = start(lambda: parse(self._authenticated(request)), f"metrics of {_shown(self._url)}")
+        reading = start(lambda: parse(self._request_text(jolokia_body)), f"metrics of {_shown(self._url)}")
         await asyncio.wait([reading], timeout=TIMEOUT_S)
         if not reading.done():
             raise NoResponseError(f"{_shown(self._url)}: no response within {TIMEOUT_S:g} s")
         return self._unwrap(reading.result())
 
-    def _authenticated(self, request: Callable[[], T]) -> T:
-        """Run a request, through the login gate if the URL has credentials."""
-        return request() if self._address.login is None else login_gate_for(self._address).run(request)
+    @cached_property
+    def _client(self) -> HttpClient:
+        """The client, which is created in a worker thread because it may read certificates."""
+        tls = create_https_context(self._trust(self._url))
+        return HttpClient(
+            self._address, TIMEOUT_S, self._via, tls, throttle_limit_s=0, max_bytes=MAX_RESPONSE_BYTES
+        )
+
+    def _request_text(self, jolokia_body: bytes) -> str:
+        """Send a blocking request and return the response's text. Raises HttpError."""
+        parts = urlsplit(self._url)
+        # The address has neither the trailing slash nor the query.
+        rest = parts.path[len(parts.path.rstrip("/")) :] + (f"?{parts.query}" if parts.query else "")
+        if _is_jolokia(self._url):
+            body = self._client.request(rest, jolokia_body)
+        else:
+            body = self._client.request(rest, headers={"Accept": "text/plain"})
+        return body.decode(errors="replace")
 
     def _unwrap(self, outcome: T | Exception) -> T:
         """Return a thread's result, or raise its exception as an AdapterError."""
         if isinstance(outcome, AdapterError):
             raise outcome
         if isinstance(outcome, Exception):
-            raise NoResponseError(f"{_shown(self._url)}: {_failure_reason(outcome)}") from outcome
+            error_class = ProtocolError if isinstance(outcome, ResponseTooLargeError) else NoResponseError
+            raise error_class(f"{_shown(self._url)}: {outcome}") from outcome
         return outcome
 
     def _request_counters(self) -> BrokerCounters:
         """Fetch the counters and record when they were read. Runs in a worker thread."""
         requested_at = time.monotonic()
-        request = partial(_request_counters, self._url, self._via, self._address.login)
         rest_factor = _REST_FACTOR
         try:
-            counters = self._authenticated(request)
-        except urllib.error.URLError:
-            rest_factor = 0  # The request never reached the endpoint.
+            counters = _parse_counters(self._url, self._request_text(full_jolokia_request()))
+        except HttpError as error:
+            if error.outcome is Outcome.NOT_SENT:
+                rest_factor = 0
             raise
         finally:
             ended_at = time.monotonic()
@@ -147,12 +163,8 @@ class MetricsEndpoint:
         return counters
 
 
-def _request_counters(url: str, via: Tunnel | None, credentials: Secret | None) -> BrokerCounters:
-    """Send a blocking HTTP request to a Jolokia or Prometheus URL, and parse the counters.
-
-    Raises ProtocolError if the response is too large, malformed or has no relevant metrics.
-    """
-    text = _request_text(url, via, credentials, full_jolokia_request())
+def _parse_counters(url: str, text: str) -> BrokerCounters:
+    """Parse the response of a Jolokia or Prometheus URL. Raises ProtocolError if it is malformed or has no metrics."""
     try:
         counters = parse_jolokia(text) if _is_jolokia(url) else parse_prometheus(text.splitlines())
     except ValueError as error:
@@ -166,38 +178,6 @@ def _request_counters(url: str, via: Tunnel | None, credentials: Secret | None) 
 
 def _is_jolokia(url: str) -> bool:
     return "/jolokia" in urlsplit(url).path
-
-
-def _request_text(url: str, via: Tunnel | None, credentials: Secret | None, jolokia_body: bytes) -> str:
-    """Send a blocking HTTP request and return the response's text. Raises ProtocolError if it is too large."""
-    is_jolokia = _is_jolokia(url)
-    request = urllib.request.Request(
-        url, headers={"Accept": "application/json" if is_jolokia else "text/plain"}
-    )
-    if credentials is not None:
-        request.add_unredirected_header("Authorization", f"Basic {credentials.reveal()}")
-    if is_jolokia:
-        request.data = jolokia_body
-        request.add_header("Content-Type", "application/json")
-    try:
-        with create_opener(via, NoRedirects).open(request, timeout=TIMEOUT_S) as response:
-            data: bytes = response.read(MAX_RESPONSE_BYTES + 1)
-    except urllib.error.HTTPError as error:
-        with error:
-            make_error = partial(NoResponseError, f"{_shown(url)}: HTTP {error.code} {error.reason}")
-        if credentials is not None and error.code == http.client.UNAUTHORIZED:
-            raise CredentialsRejectedError(make_error) from None
-        raise make_error() from None
-    if len(data) > MAX_RESPONSE_BYTES:
-        raise ProtocolError(f"{_shown(url)}: the response is larger than {format_limit(MAX_RESPONSE_BYTES)}")
-    return data.decode(errors="replace")
-
-
-def _failure_reason(error: Exception) -> str:
-    """Return a short description of a failed HTTP request."""
-    if isinstance(error, urllib.error.URLError):
-        return str(error.reason)
-    return str(error) or type(error).__name__
 
 
 class MetricsPoller(Poller):
@@ -217,7 +197,8 @@ class MetricsPoller(Poller):
         self._snapshot = snapshot
         self._urls = dict(state.target.metrics_urls)
         self._endpoints = {
-            broker: MetricsEndpoint(url, state.target.via) for broker, url in self._urls.items()
+            broker: MetricsEndpoint(url, state.target.via, state.target.metrics_trust)
+            for broker, url in self._urls.items()
         }
 
     def period_s(self) -> float:
@@ -252,7 +233,8 @@ class MetricsPoller(Poller):
                         "brokers on one host would share a metrics URL. Use {id}, or a URL per broker"
                     )
                 if url != self._urls.get(broker):
-                    self._endpoints[broker], self._urls[broker] = MetricsEndpoint(url, target.via), url
+                    self._endpoints[broker] = MetricsEndpoint(url, target.via, target.metrics_trust)
+                    self._urls[broker] = url
             except ConfigError as error:
                 self._remove_endpoint(broker)
                 self._report(broker, error)

@@ -12,9 +12,7 @@ many releases of Confluent's registry, so each schema is requested without it fi
 from __future__ import annotations
 
 import base64
-import http.client
 import json
-import urllib.error
 import urllib.parse
 from collections.abc import Iterator
 from contextlib import suppress
@@ -24,8 +22,8 @@ from uuid import UUID
 from ktui.adapters.authentication.security import TlsSettings
 from ktui.adapters.authentication.tls import create_https_context
 from ktui.adapters.common.web_address import WebAddress, parse_web_addresses
-from ktui.adapters.tunnels.http_responses import HttpFailure, classify_failure, describe_wait
-from ktui.adapters.tunnels.json_client import JsonHttpClient, describe_http_error
+from ktui.adapters.http.client import HttpClient
+from ktui.adapters.http.errors import HttpError, Outcome
 from ktui.adapters.tunnels.tunnel import Tunnel
 from ktui.frozen import frozen
 
@@ -143,7 +141,7 @@ class RegistryClient:
         """
         context = create_https_context(tls)
         self._servers = [
-            JsonHttpClient(address, timeout_s, via, context, kind=_CONTENT_TYPE)
+            HttpClient(address, timeout_s, via, context, media_type=_CONTENT_TYPE)
             for address in parse_registry_urls(url)
         ]
         self.url = ",".join(server.url for server in self._servers)
@@ -231,16 +229,9 @@ class RegistryClient:
         data = None if sent is None else json.dumps(sent).encode()
         try:
             return json.loads(self._send_with_failover(f"{path}{query_string}", data, method))
-        except urllib.error.HTTPError as error:
-            with error:
-                raise _convert_http_error(what, error, is_change=method not in (None, "GET")) from None
-        except urllib.error.URLError as error:
-            raise RegistryError(
-                f"no response from the registry: {describe_http_error(error.reason)}", is_silent=True
-            ) from None
-        except (OSError, http.client.HTTPException) as error:
-            raise RegistryResponseLostError(
-                f"no response from the registry: {describe_http_error(error)}", is_silent=True
+        except HttpError as error:
+            raise _convert_http_error(
+                what, path + query_string, error, is_change=method not in (None, "GET")
             ) from None
         except (ValueError, RecursionError):
             raise RegistryResponseLostError("the registry's response is not valid JSON") from None
@@ -255,11 +246,11 @@ class RegistryClient:
         for attempt, server in enumerate(servers, 1):
             try:
                 return server.request(path, data, method)
-            except urllib.error.HTTPError:
-                raise
-            except (OSError, http.client.HTTPException) as error:
+            except HttpError as error:
+                if error.status is not None:
+                    raise
                 self._servers = [*servers[attempt:], *servers[:attempt]]
-                if attempt == len(servers) or not isinstance(error, urllib.error.URLError):
+                if attempt == len(servers) or error.outcome is not Outcome.NOT_SENT:
                     raise
         raise AssertionError("there is at least one address")
 
@@ -275,32 +266,36 @@ def _producer_rules(rules: dict[str, Any]) -> Iterator[str]:
                 yield f"{rule.get('name')} ({rule.get('type')})"
 
 
-def _convert_http_error(what: str, error: urllib.error.HTTPError, *, is_change: bool) -> RegistryError:
+def _convert_http_error(what: str, path: str, error: HttpError, *, is_change: bool) -> RegistryError:
     """Convert an HTTP error to the matching registry exception.
 
     A registry reports a missing resource with an error code such as 40403, and an unknown endpoint with 404 or
     no code.
     """
-    body = error.read()
+    if error.status is None:
+        silent_class = RegistryError if error.outcome is Outcome.NOT_SENT else RegistryResponseLostError
+        return silent_class(f"no response from the registry: {error}", is_silent=True)
+    if error.is_redirect:
+        return RegistryRejectedError(f"the registry returned {error}")
     try:
-        response = json.loads(body)
+        response = json.loads(error.body)
         code, message = response.get("error_code"), str(response.get("message") or "")
     except (ValueError, RecursionError, AttributeError):
         code, message = None, ""
-    if is_change and classify_failure(error.code, body) is HttpFailure.OUTCOME_UNKNOWN:
+    if is_change and error.outcome is Outcome.UNKNOWN:
         return RegistryResponseLostError(
-            f"the registry returned HTTP {error.code}", message, status=error.code
+            f"the registry returned HTTP {error.status}", message, status=error.status
         )
-    if error.code != _NOT_FOUND:
-        error_class = RegistryForbiddenError if error.code == _FORBIDDEN else RegistryRejectedError
-        return error_class(f"the registry returned HTTP {error.code}{describe_wait(error)}", message)
+    if error.status != _NOT_FOUND:
+        error_class = RegistryForbiddenError if error.status == _FORBIDDEN else RegistryRejectedError
+        return error_class(f"the registry returned HTTP {error.status}{error.wait_clause}", message)
     if isinstance(code, int) and code // 100 == _NOT_FOUND:
         return RegistryNotFoundError(f"{what} is not in the registry", message)
-    if "/guids/" in error.url:
+    if "/guids/" in path:
         return RegistryEndpointError(
             "the registry does not support schema GUIDs, or the path in its URL is wrong (HTTP 404)"
         )
-    if _SLASH in error.url:
+    if _SLASH in path:
         return RegistryEndpointError(
             "the registry returned HTTP 404 for a name that contains a slash; a proxy may be rewriting the path"
         )

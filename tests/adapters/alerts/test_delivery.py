@@ -101,7 +101,7 @@ def test_webhook_delivery_fails_with_the_http_status_on_a_redirect_or_error_resp
     hook: Webhook, status: int, error: type[Exception]
 ) -> None:
     hook.status = status
-    with pytest.raises(AlertDeliveryError, match=f"^it returned HTTP {status} [A-Za-z ]+$") as raised:
+    with pytest.raises(AlertDeliveryError, match=f"^it returned HTTP {status} [A-Za-z ;]+$") as raised:
         web(f"{hook.url}?token=s3cret").send([ALERT])
     assert raised.type is error
 

@@ -15,7 +15,7 @@ from ktui.adapters.common.errors import NoResponseError, RequestError
 from ktui.adapters.common.web_address import parse_web_address
 from ktui.adapters.connectors.worker import ConnectRestClient
 from ktui.adapters.records.decoding.registry_client import RegistryClient, RegistryError
-from tests.adapters.tunnels.http_stub import serving
+from tests.adapters.http.http_stub import serving
 from tests.support.patience import PATIENCE_S
 
 CERTIFICATES = Path(__file__).parents[2] / "support" / "certificates"

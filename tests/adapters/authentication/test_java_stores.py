@@ -33,7 +33,7 @@ from ktui.adapters.common.web_address import parse_web_address
 from ktui.adapters.connectors.worker import ConnectWorker
 from ktui.adapters.schemas.subjects import SubjectRegistry
 from tests.adapters.client.connections.stub import Stub, running
-from tests.adapters.tunnels.http_stub import serving
+from tests.adapters.http.http_stub import serving
 from tests.support.keytool_stores import KEY_PASSWORD, PASSWORD, STORES, VARIANTS
 from tests.support.patience import PATIENCE_S
 from tests.support.sweeps import sweep

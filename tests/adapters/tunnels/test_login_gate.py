@@ -6,15 +6,15 @@ import threading
 from concurrent.futures import ThreadPoolExecutor
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
-from urllib.error import HTTPError
 
 import pytest
 
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.login_backoff import LoginBackoff
 from ktui.adapters.common.web_address import parse_web_address
+from ktui.adapters.http.client import HttpClient
+from ktui.adapters.http.errors import HttpError
 from ktui.adapters.tunnels import login_gate
-from ktui.adapters.tunnels.json_client import JsonHttpClient
 from ktui.adapters.tunnels.parse import parse_via
 from ktui.adapters.tunnels.proxies import Proxy
 from ktui.adapters.tunnels.ssh import SshTunnel
@@ -124,11 +124,10 @@ def test_rejected_registry_credentials_are_sent_at_most_three_times(clock: Clock
         url = f"http://ann:wrong@127.0.0.1:{server.server_port}"
 
         def refused() -> None:
-            there = JsonHttpClient(parse_web_address(url, "no address"), 5, None, None)
-            with pytest.raises(HTTPError) as caught:
+            there = HttpClient(parse_web_address(url, "no address"), 5, None, None)
+            with pytest.raises(HttpError) as caught:
                 there.request("/subjects")
-            with caught.value as error:
-                assert (error.code, error.read()) == (401, b"who are you?")
+            assert (caught.value.status, caught.value.body) == (401, b"who are you?")
 
         for _ in range(30):
             clock.now += MINUTE

@@ -25,9 +25,11 @@ from ktui.adapters.common.errors import (
     ConnectStep,
     FailureKind,
 )
+from ktui.adapters.common.web_address import WebAddress
+from ktui.adapters.http.client import HttpClient
+from ktui.adapters.http.errors import HttpError
 from ktui.adapters.tunnels.parse import parse_via
 from ktui.adapters.tunnels.tunnel import TunnelError
-from ktui.adapters.tunnels.web import create_opener
 from ktui.adapters.zookeeper.connection import port_check
 from tests.adapters.client.connections.stub import METADATA, Stub, running
 from tests.adapters.tunnels.route_helpers import REQUEST, children
@@ -153,8 +155,10 @@ async def test_connection_error_names_the_address_that_the_ssh_host_cannot_reach
     assert "not known" in reason
     assert (await refusal(there, Address(NAMES[0], 1))).endswith("Connection refused")
     message = rf"127\.0\.0\.1 cannot reach {NAMES[0]}:1: Connection refused"
-    with pytest.raises(TunnelError, match=message):  # a schema registry, for example
-        await asyncio.to_thread(create_opener(parse_via(server.via)).open, f"http://{NAMES[0]}:1/", None, 20)
+    with pytest.raises(HttpError, match=message):  # a schema registry, for example
+        await asyncio.to_thread(
+            HttpClient(WebAddress(f"http://{NAMES[0]}:1"), 20, parse_via(server.via)).request, "/"
+        )
 
 
 def test_port_check_through_ssh_notices_a_refusal(server: Sshd, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -13,7 +13,6 @@ import time
 from collections.abc import Callable, Iterator
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
-from urllib.error import URLError
 
 import psutil
 import pytest
@@ -24,10 +23,12 @@ from ktui.adapters.client.connections import socket_opener
 from ktui.adapters.client.connections.connection import ConnectionOpener
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import ConfigError, ConnectError, ConnectionLostError, ConnectStep
+from ktui.adapters.common.web_address import WebAddress
+from ktui.adapters.http.client import HttpClient
+from ktui.adapters.http.errors import HttpError
 from ktui.adapters.rates.sampling.broker_counters import MetricsEndpoint
 from ktui.adapters.tunnels.parse import parse_via
 from ktui.adapters.tunnels.tunnel import TunnelError
-from ktui.adapters.tunnels.web import create_opener
 from tests.adapters.client.connections.stub import METADATA, Stub, running
 from tests.adapters.client.connections.tls_stubs import TRUST, server
 from tests.adapters.rates.sample_metrics import STRIMZI
@@ -239,15 +240,14 @@ async def test_https_through_a_tunnel_verifies_the_server_hostname(
     threading.Thread(target=web.serve_forever, args=(0.01,), daemon=True).start()
     monkeypatch.setenv("SSL_CERT_FILE", TRUST.rpartition("=")[2].strip())
 
-    def get(host: str) -> int:
-        with create_opener(parse_via(via)).open(
-            f"https://{host}:{web.server_address[1]}/", timeout=20
-        ) as response:
-            return int(response.status)
+    def get(host: str) -> bytes:
+        return HttpClient(WebAddress(f"https://{host}:{web.server_address[1]}"), 20, parse_via(via)).request(
+            "/"
+        )
 
     try:
-        assert await asyncio.to_thread(get, "localhost") == 200
-        with pytest.raises(URLError, match="Hostname mismatch"):
+        assert await asyncio.to_thread(get, "localhost")
+        with pytest.raises(HttpError, match="Hostname mismatch"):
             await asyncio.to_thread(get, "b1.invalid")
     finally:
         web.shutdown()

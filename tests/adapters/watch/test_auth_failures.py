@@ -5,7 +5,6 @@ from __future__ import annotations
 import asyncio
 import os
 import time
-import urllib.error
 from collections.abc import AsyncIterator, Callable
 from contextlib import asynccontextmanager
 from math import inf
@@ -18,8 +17,9 @@ from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import AllAddressesFailedError, ConnectError, ConnectStep, FailureKind
 from ktui.adapters.common.secret import Secret
 from ktui.adapters.common.web_address import parse_web_address
+from ktui.adapters.http.client import HttpClient
+from ktui.adapters.http.errors import HttpError
 from ktui.adapters.tunnels import login_gate
-from ktui.adapters.tunnels.json_client import JsonHttpClient
 from ktui.adapters.watch import supervisor
 from ktui.adapters.watch.auth_failures import (
     AuthFailureStore,
@@ -103,9 +103,8 @@ def test_restarted_watcher_does_not_resend_credentials_that_a_connect_worker_rej
         for worker.status in (401, 200):
             monkeypatch.setattr(login_gate, "_gates", {})
             kept = ConnectAuthTracker(memory, address, address.login, 0.0)
-            with pytest.raises(urllib.error.HTTPError, match="401") as raised:
-                JsonHttpClient(address, PROCESS_PATIENCE_S, None, None).request("/", b"{}")
-            raised.value.close()
+            with pytest.raises(HttpError, match="401"):
+                HttpClient(address, PROCESS_PATIENCE_S, None, None).request("/", b"{}")
             kept.sync(0.0)
         assert worker.posted == []
 

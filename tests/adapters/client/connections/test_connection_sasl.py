@@ -290,9 +290,7 @@ async def test_client_secret_is_not_sent_to_a_redirect_target(
     with another_endpoint() as other:
         endpoint.reply, endpoint.moved_to = (302, b""), other.url
         reason = await refusal(stub(verdict()), oauth(endpoint.url))
-        assert (
-            "HTTP 302 Found; ktui does not follow redirects, which could expose the client secret" in reason
-        )
+        assert "HTTP 302 Found; ktui does not follow redirects" in reason
         assert other.received == []
 
 

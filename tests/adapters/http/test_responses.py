@@ -3,23 +3,26 @@
 from __future__ import annotations
 
 import time
-from email.message import Message
 from email.utils import formatdate
 from types import SimpleNamespace
-from urllib.error import HTTPError
 
 import pytest
 
 from ktui.adapters.authentication.oauth import TokenError, TokenRejectedError
 from ktui.adapters.authentication.security import OAuthLogin
 from ktui.adapters.authentication.token_endpoint import fetch_oauth_token
-from ktui.adapters.common.errors import RequestError
+from ktui.adapters.common.errors import RequestError, UnknownOutcomeError
 from ktui.adapters.common.secret import Secret
 from ktui.adapters.connectors.worker import ConnectRestClient
-from ktui.adapters.records.decoding.registry_client import RegistryClient, RegistryRejectedError
-from ktui.adapters.tunnels import http_responses
-from ktui.adapters.tunnels.http_responses import HttpFailure, classify_failure, rate_limit_for, retry_after_s
-from tests.adapters.tunnels.http_stub import serving
+from ktui.adapters.http import rate_limit
+from ktui.adapters.http.errors import Outcome, classify_response
+from ktui.adapters.http.rate_limit import parse_retry_after, rate_limit_for
+from ktui.adapters.records.decoding.registry_client import (
+    RegistryClient,
+    RegistryRejectedError,
+    RegistryResponseLostError,
+)
+from tests.adapters.http.http_stub import serving
 
 TOKEN = {"access_token": "t"}
 
@@ -29,7 +32,7 @@ def waits(monkeypatch):
     """Record the waits for rate limits, which alone advance their clock."""
     slept = []
     clock = SimpleNamespace(sleep=slept.append, monotonic=lambda: sum(slept), time=time.time)
-    monkeypatch.setattr(http_responses, "time", clock)
+    monkeypatch.setattr(rate_limit, "time", clock)
     monkeypatch.setenv("no_proxy", "*")
     yield slept
     rate_limit_for.cache_clear()
@@ -60,21 +63,30 @@ def token_request(server):
 @pytest.mark.parametrize(
     ("status", "body", "meaning"),
     [
-        (429, b"", HttpFailure.THROTTLED),
-        *((status, b"", HttpFailure.OUTCOME_UNKNOWN) for status in (408, 502, 503, 504, 524)),
+        (429, b"", Outcome.THROTTLED),
+        *((status, b"", Outcome.UNKNOWN) for status in (408, 502, 503, 504, 524)),
         (
             500,
             b'{"error_code": 50001, "message": "Error in the backend data store"}',
-            HttpFailure.OUTCOME_UNKNOWN,
+            Outcome.UNKNOWN,
         ),
-        (500, b'{"error_code":50002}', HttpFailure.OUTCOME_UNKNOWN),
-        (500, b'{"message": "Request timed out"}', HttpFailure.OUTCOME_UNKNOWN),
-        (500, b'{"message": "Failed to find any class"}', HttpFailure.REJECTED),
-        *((status, b"timed out", HttpFailure.REJECTED) for status in (302, 400, 401, 409, 422, 501)),
+        (500, b'{"error_code":50002}', Outcome.UNKNOWN),
+        (500, b'{"message": "Request timed out"}', Outcome.UNKNOWN),
+        (500, b"", Outcome.UNKNOWN),
+        (500, b'{"error_code": 500, "message": "Error while deleting the subject a"}', Outcome.UNKNOWN),
+        (500, b'{"message": "Error removing connector configuration from Kafka"}', Outcome.UNKNOWN),
+        (500, b'{"error_code": 50004, "message": "Leader not known."}', Outcome.REJECTED),
+        (
+            500,
+            b'{"message": "Request cannot be completed because a rebalance is expected"}',
+            Outcome.REJECTED,
+        ),
+        (500, b'{"message": "Failed to find any class"}', Outcome.REJECTED),
+        *((status, b"timed out", Outcome.REJECTED) for status in (302, 400, 401, 409, 422, 501)),
     ],
 )
 def test_error_responses_are_classified_by_what_happened_to_the_request(status, body, meaning):
-    assert classify_failure(status, body) is meaning
+    assert classify_response(status, body) is meaning
 
 
 @pytest.mark.parametrize(
@@ -92,10 +104,8 @@ def test_error_responses_are_classified_by_what_happened_to_the_request(status, 
     ],
 )
 def test_retry_after_is_read_as_seconds_or_a_date_within_a_limit(value, wait_s):
-    headers = Message()
-    headers["Retry-After"] = value if isinstance(value, str) else formatdate(time.time() + value, usegmt=True)
-    with HTTPError("", 429, "", headers, None) as error:
-        assert retry_after_s(error) == pytest.approx(wait_s, abs=0 if isinstance(value, str) else 30)
+    header = value if isinstance(value, str) else formatdate(time.time() + value, usegmt=True)
+    assert parse_retry_after(header) == pytest.approx(wait_s, abs=0 if isinstance(value, str) else 30)
 
 
 @pytest.mark.parametrize("send", [registry_change, connect_change, token_request])
@@ -126,3 +136,15 @@ def test_connect_change_is_not_resent_after_its_caller_may_have_given_up(server,
     with pytest.raises(RequestError, match="429"):
         connect_change(server)
     assert waits == [0.25, 0.5, 1, 2]
+
+
+def test_plain_500_after_a_change_is_an_unknown_outcome_and_is_not_resent(server):
+    server.errors["/connectors/a"] = (500, {}, b'{"error_code": 500, "message": "Error with hunter2"}')
+    with pytest.raises(RegistryResponseLostError):
+        RegistryClient(server.address.url, 10).request("a", "/connectors/a", method="DELETE")
+    worker = ConnectRestClient(server.address, 10, None, None)
+    with pytest.raises(UnknownOutcomeError, match="did not confirm the change: Error with"):
+        worker.request("DELETE", "/connectors/a")
+    with pytest.raises(UnknownOutcomeError, match=r"did not confirm the change\.$"):
+        worker.request("PUT", "/connectors/a", Secret('{"password": "hunter2"}'))
+    assert len(server.requests) == 3

@@ -5,11 +5,14 @@ from __future__ import annotations
 import ssl
 import threading
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from pathlib import Path
 from typing import Any
 
 from ktui.adapters.common.web_address import WebAddress, parse_web_address
+
+CERTIFICATES = Path(__file__).parents[2] / "support" / "certificates"
 
 
 class KeepAliveHandler(BaseHTTPRequestHandler):
@@ -21,8 +24,19 @@ class KeepAliveHandler(BaseHTTPRequestHandler):
     def do_GET(self) -> None:
         self.rfile.read(int(self.headers["Content-Length"] or 0))
         self.server.requests.append(f"{self.command} {self.path}")
+        self.server.headers.append(self.headers)
         body = self.server.responses.get(self.path)
-        if self.server.retry_afters:
+        if self.path in self.server.scripts:
+            self.close_connection = True
+            with suppress(OSError):
+                self.server.scripts[self.path](self.wfile)
+            return
+        if self.path in self.server.errors:
+            status, headers, body = self.server.errors[self.path]
+            self.send_response(status)
+            for name, value in headers.items():
+                self.send_header(name, value)
+        elif self.server.retry_afters:
             self.send_response(429)
             self.send_header("Retry-After", self.server.retry_afters.pop(0))
         else:
@@ -45,6 +59,11 @@ class Server(ThreadingHTTPServer):
         self.responses: dict[str, bytes] = {"/a": b"[1]"}
         self.connections: list[Any] = []
         self.requests: list[str] = []
+        self.headers: list[Any] = []
+        self.errors: dict[str, tuple[int, dict[str, str], bytes]] = {}
+        """The status, headers and body of the paths that do not succeed."""
+        self.scripts: dict[str, Any] = {}
+        """For some paths, a function that writes the whole response. The connection is closed afterwards."""
         self.retry_afters: list[str] = []
         """The `Retry-After` values of the next responses, which have the status 429."""
 
@@ -55,6 +74,12 @@ class Server(ThreadingHTTPServer):
     @property
     def address(self) -> WebAddress:
         return parse_web_address(f"http://127.0.0.1:{self.server_port}", "")
+
+
+def server_tls() -> ssl.SSLContext:
+    tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    tls.load_cert_chain(CERTIFICATES / "server.pem")
+    return tls
 
 
 @contextmanager
