@@ -12,7 +12,7 @@ from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.common.exact_json import parse_json_last_wins
 from ktui.adapters.common.schema_ids import PREFIX, has_schema_prefix
 from ktui.adapters.records.encoding.digests import has_same_bytes, has_same_content
-from ktui.adapters.records.encoding.edits import restore_unchanged
+from ktui.adapters.records.encoding.edits import check_moved_numbers, restore_unchanged
 
 if TYPE_CHECKING:
     from ktui.adapters.records.encoding.formats import EditableFormat
@@ -110,6 +110,7 @@ def _patch_format(data: bytes, name: str, content: object, digest: str, part: Re
         )
     try:
         edited = restore_unchanged(content, original.content)
+        check_moved_numbers(content, edited, original.content)
         return data if edited is original.content else original.patch(edited)
     except UnicodeEncodeError:
         raise ValueError(f"invalid {part}: the text contains an unpaired surrogate") from None

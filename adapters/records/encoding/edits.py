@@ -2,12 +2,17 @@
 
 from __future__ import annotations
 
+import re
 import sys
 from collections import Counter, defaultdict
-from collections.abc import Hashable, Sequence
+from collections.abc import Hashable, Iterator, Sequence
 from decimal import Decimal, InvalidOperation
 from math import copysign
 from operator import is_
+from typing import Final
+
+_LONG_NUMBER: Final = re.compile(r"-?(?=[0-9.]{16}|.*[eE])[0-9]+(?:\.[0-9]+)?(?:[eE][+-]?[0-9]{1,3})?")
+"""Leaves out short numbers such as 1, which an edit can share with a rounded number by chance."""
 
 
 def restore_unchanged(given: object, original: object) -> object:
@@ -39,6 +44,40 @@ def restore_unchanged(given: object, original: object) -> object:
         case int() | float(), int() | float():
             return original if _is_same_number(given, original) else given
     return original if type(given) is type(original) and given == original else given
+
+
+def check_moved_numbers(given: object, edited: object, original: object) -> None:
+    """Raise ValueError if an edit moved, copied or quoted a number that its tool had rounded.
+
+    `edited` comes from `restore_unchanged`, which restores only the numbers that kept their place.
+    """
+    if edited is original:
+        return
+    rounded = set(_rounded_numbers(original))
+    if not rounded or any(_rounded_numbers(given)):  # A tool that keeps one such number keeps them all.
+        return
+    added = Counter(_long_numbers(edited, with_text=True)) - Counter(_long_numbers(original, with_text=True))
+    if rounded & added.keys():
+        raise ValueError(
+            "the pipeline rounded a large number that the edit moves or copies. Use jq 1.7 or later"
+        )
+
+
+def _rounded_numbers(content: object) -> Iterator[Decimal]:
+    """Yield the result of rounding for each number that it changes."""
+    for number in _long_numbers(content, with_text=False):
+        if (rounded := Decimal(repr(round_number(str(number))))) != number:
+            yield rounded
+
+
+def _long_numbers(content: object, *, with_text: bool) -> Iterator[Decimal]:
+    if isinstance(content, dict | list):
+        for inner in content.values() if isinstance(content, dict) else content:
+            yield from _long_numbers(inner, with_text=with_text)
+    elif isinstance(content, int | float) or (with_text and isinstance(content, str)):
+        text = content if isinstance(content, str) else repr(content)
+        if _LONG_NUMBER.fullmatch(text):
+            yield Decimal(text)
 
 
 def round_number(text: str) -> float:

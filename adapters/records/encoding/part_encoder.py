@@ -19,7 +19,7 @@ from ktui.adapters.records.encoding.copies import (
     undecidable,
 )
 from ktui.adapters.records.encoding.digests import has_same_content, was_rounded
-from ktui.adapters.records.encoding.edits import restore_unchanged
+from ktui.adapters.records.encoding.edits import check_moved_numbers, restore_unchanged
 from ktui.adapters.records.encoding.encoder import Encode, Encoder, bytes_from_json, bytes_to_json
 from ktui.adapters.records.encoding.errors import SchemaMismatchError
 from ktui.adapters.records.record import Headers
@@ -184,6 +184,7 @@ class PartEncoder:
                 return self._frame(payload, data, payload)
             elif has_same_content(digest, original):  # This schema reads the bytes as the source's did.
                 with _naming_part(part):
+                    check_moved_numbers(content, edited, original)
                     return self._frame(self._patch(payload, original, edited), data, payload)
             elif has_same_content(digest, content) and self._is_protobuf and _is_part_of(content, original):
                 return self._frame(payload, data, payload)

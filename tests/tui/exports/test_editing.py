@@ -396,6 +396,54 @@ async def test_copy_to_another_layout_is_refused_only_if_it_would_lose_data(file
         files.produce(target, like_jq(json.dumps(line)))
 
 
+LARGE_ID = 1234567890123456789
+
+
+@pytest.mark.parametrize(
+    "edit",
+    [
+        lambda order: {"order_id": order["id"]},
+        lambda order: order | {"parent": [order["id"]]},
+        lambda order: order | {"id": repr(order["id"])},
+    ],
+    ids=["rename", "copy", "quote"],
+)
+def test_edit_that_moves_a_large_number_is_refused_only_if_it_was_rounded(edit: Callable[[Any], Any]) -> None:
+    decoder = Decoder(formats=RecordFormats(value=DataFormat("json")))
+    text = record_line(record(value=b'{"id":%d}' % LARGE_ID), decoder)
+    exact, rounded = json.loads(text), like_jq(text)
+    for line in (exact, rounded):
+        line["decoded"]["value"] = edit(line["decoded"]["value"])
+    assert json.loads(produce(exact).value or b"") == edit({"id": LARGE_ID})
+    with pytest.raises(ConfigError, match="rounded a large number that the edit moves or copies"):
+        produce(rounded)
+
+
+@pytest.mark.parametrize(
+    ("parse", "stored", "new"),
+    [
+        (like_jq, "1.00000000000000000001", 1),
+        (like_jq, str(LARGE_ID), 1799149603228000),
+        (json.loads, str(2**53 + 1), 2**53),
+    ],
+)
+def test_new_number_is_not_mistaken_for_a_rounded_one(
+    parse: Callable[[str], Any], stored: str, new: int
+) -> None:
+    decoder = Decoder(formats=RecordFormats(value=DataFormat("json")))
+    line = parse(record_line(record(value=f'{{"a":{stored}}}'.encode()), decoder))
+    line["decoded"]["value"]["b"] = new
+    assert produce(line).value == f'{{"a":{stored},"b":{new}}}'.encode()
+
+
+async def test_rounded_number_is_not_copied_to_another_field_of_a_schema(files: Files) -> None:
+    schema = {"type": "object"}
+    line = like_jq(json.dumps(await files.export(schema, b'{"id":%d,"parent":1}' % LARGE_ID)))
+    line["decoded"]["value"]["parent"] = line["decoded"]["value"]["id"]
+    with pytest.raises(ConfigError, match="rounded a large number that the edit moves or copies"):
+        files.produce(schema, line)
+
+
 async def test_field_that_an_edit_removes_is_not_copied_to_a_schema_that_lacks_it(files: Files) -> None:
     line = await files.export(NEWER, PAID + COUPON)
     del line["decoded"]["value"]["coupon"]
