@@ -14,6 +14,7 @@ from ktui.frozen import frozen
 
 _URL_SEPARATOR: Final = re.compile(r"[\s,]*,[\s,]*(?=https?://)")
 """A comma that is followed by another URL. Other commas may be part of a password."""
+_REFUSAL: Final = re.compile(r":ktui-refusal-((?:[0-9a-f]{2})+)@")
 
 
 @frozen
@@ -23,6 +24,22 @@ class WebAddress:
     url: str
     login: Secret | None = None
     """The Base64-encoded credentials for Basic authentication."""
+    refusal: str | None = None
+    """The reason why no request may be sent, or None."""
+
+
+def refusing_password(reason: str) -> str:
+    """Return a stand-in for a password that must not be used. Whoever uses the URL then fails with `reason`.
+
+    URLs are passed on as text and filled in as templates, so the refusal has to be part of the URL.
+    """
+    return f"ktui-refusal-{reason.encode(errors='replace').hex()}"
+
+
+def refusal_in(url: str) -> str | None:
+    """Return the reason in a URL's `refusing_password`, or None if it has none."""
+    match = _REFUSAL.search(url)
+    return None if match is None else bytes.fromhex(match[1]).decode(errors="replace")
 
 
 def parse_web_addresses(texts: Iterable[str], what: str) -> tuple[WebAddress, ...]:
@@ -43,8 +60,9 @@ def parse_web_address(text: str, what: str) -> WebAddress:
     if host is None:
         raise ConfigError(f"{what}. Percent-encode a password, such as / as %2F" if "@" in text else what)
     credentials = None
-    if parts.username is not None:
+    refusal = refusal_in(text)
+    if parts.username is not None and refusal is None:
         pair = f"{urllib.parse.unquote(parts.username)}:{urllib.parse.unquote(parts.password or '')}"
         credentials = Secret(base64.b64encode(pair.encode()).decode())
     without_credentials = parts._replace(netloc=parts.netloc.rpartition("@")[2], query="", fragment="")
-    return WebAddress(without_credentials.geturl().rstrip("/"), credentials)
+    return WebAddress(without_credentials.geturl().rstrip("/"), credentials, refusal)

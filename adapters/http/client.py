@@ -48,6 +48,7 @@ class HttpClient:
         """
         self.url = address.url
         self._login = address.login
+        self._refusal = address.refusal
         self._login_gate = login_gate_for(address)
         self._timeout_s = timeout_s
         self._via = via
@@ -74,6 +75,8 @@ class HttpClient:
 
         If there is a body, the method defaults to POST.
         """
+        if self._refusal is not None:
+            raise HttpError(self._refusal, Outcome.NOT_SENT)
         all_headers = {
             "User-Agent": f"ktui/{__version__}",
             "Accept": ", ".join(dict.fromkeys((self._media_type, "application/json"))),

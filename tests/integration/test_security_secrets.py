@@ -286,3 +286,36 @@ def test_failing_connection_reveals_no_secret(setting, cluster, outputs, tmp_pat
     if setting != "stores":  # A wrong password for a store ends the watcher at once.
         outputs.watch()
     assert outputs.leaks() == {}
+
+
+def test_readable_config_refuses_only_the_urls_with_a_password(cluster, outputs, tmp_path):
+    config = tmp_path / "ktui" / "config.toml"
+    with StubWorker() as worker, StubRegistry() as registry:
+        config.write_text(f"""
+[profiles.live]
+bootstrap_servers = "{cluster.bootstrap_servers}"
+kafka_connect = "{with_login(worker.url)}"
+schema_registry = "{with_login(registry.url)}"
+metrics = "http://{LOGIN}@{closed_port()}/{{id}}/metrics"
+alerts = ["http://{LOGIN}@{closed_port()}/api/v2/alerts"]
+[profiles.proxied]
+bootstrap_servers = "{cluster.bootstrap_servers}"
+via = "socks5://{LOGIN}@{closed_port()}"
+""")
+        config.chmod(0o644)
+        assert outputs.run("topic", "list", "-p", "live").returncode == 0
+        assert outputs.run("topic", "list", "-p", "proxied", "--via", TUNNEL).returncode == 0
+        for words, variable in (
+            (("schema", "list", "-p", "live"), "KTUI_SCHEMA_REGISTRY"),
+            (("connector", "list", "-p", "live"), "${NAME}"),
+            (("topic", "list", "-p", "proxied"), "${NAME}"),
+            (("watch", "-p", "live", "--listen", f"127.0.0.1:{free_port()}"), "KTUI_ALERT"),
+        ):
+            ran = outputs.run(*words)
+            assert (ran.returncode, "chmod 600" in ran.stderr, variable in ran.stderr) == (2, True, True), (
+                ran.stderr
+            )
+        outputs.run("doctor", "-p", "live")
+        config.chmod(0o600)
+        assert outputs.run("connector", "list", "-p", "live").returncode == 0
+    assert outputs.leaks() == {}

@@ -150,6 +150,7 @@ def _target_with_profile(profile: Profile, given: dict[str, Any]) -> ConnectionC
     base = profile_connection_config(
         replace(
             profile,
+            via=None if overrides.via else profile.via,
             client=None if overrides.command_config else profile.client,
             controller_client=None if overrides.controller_command_config else profile.controller_client,
         )

@@ -1,6 +1,6 @@
 """Parses a profile's `alerts` setting: the URLs to which `ktui watch` sends alerts.
 
-A URL counts as a secret, unless it is an Alertmanager URL without credentials or a query.
+A URL counts as a secret, unless it is an Alertmanager URL without a token or a query.
 """
 
 from __future__ import annotations
@@ -10,12 +10,14 @@ from collections.abc import Iterable, Iterator
 from dataclasses import replace
 from typing import Final
 
+from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.secret import Secret
+from ktui.adapters.common.web_address import refusal_in
 from ktui.tui.profiles.secret_sources import read_secret
 from ktui.tui.profiles.table import ConfigTable
 
 NAME: Final = "alerts"
-_ALERTMANAGER_URL: Final = re.compile(r"https?://[^@?#\s]+/api/v2/alerts/?")
+_ALERTMANAGER_URL: Final = re.compile(r"https?://(?:[^/?#:@\s]*:[^/?#\s]+@)?[^@?#\s]+/api/v2/alerts/?")
 _SOURCES: Final = ("env", "file", "command")
 
 
@@ -44,4 +46,6 @@ def resolve_alert_urls(tables: Iterable[ConfigTable]) -> Iterator[Secret]:
     """Yield the URL of each alert destination, which may run a command. Raises ConfigError if a URL cannot be read."""
     for table in tables:
         entry = table.values[NAME]
+        if isinstance(entry, str) and (refusal := refusal_in(entry)):
+            raise ConfigError(refusal)
         yield Secret(entry) if isinstance(entry, str) else read_secret(table, NAME, may_ask=False)

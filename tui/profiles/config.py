@@ -23,6 +23,7 @@ from ktui.tui.profiles.location import default_config_path
 from ktui.tui.profiles.profile import Profile, parse_profile
 from ktui.tui.profiles.secret_sources import is_open_to_others
 from ktui.tui.profiles.table import ConfigTable
+from ktui.tui.profiles.url_passwords import with_url_passwords
 
 _MODIFIER: Final = re.compile(r"(ctrl|control|strg|c|alt|option|shift)\s*[-+]\s*(?=\S)")
 _MODIFIERS: Final = {"control": "ctrl", "strg": "ctrl", "c": "ctrl", "option": "alt"}
@@ -137,7 +138,12 @@ def _parse_config(text: str, file: Path) -> Config:
     profile_tables = table.get_table("profiles")
     profiles = {
         profile_table.path[-1]: replace(
-            parse_profile(profile_table.path[-1], profile_table, takes_inline_secrets=takes_inline_secrets),
+            with_url_passwords(
+                parse_profile(
+                    profile_table.path[-1], profile_table, takes_inline_secrets=takes_inline_secrets
+                ),
+                profile_table,
+            ),
             reread=partial(_reload_profile, file, profile_table.path[-1]),
         )
         for profile_table in (profile_tables.tables() if profile_tables is not None else ())

@@ -7,6 +7,8 @@ from functools import partial
 from typing import TYPE_CHECKING
 
 from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.common.web_address import refusal_in
 
 if TYPE_CHECKING:
     from ktui.adapters.tunnels.tunnel import Tunnel
@@ -73,6 +75,8 @@ def parse_optional_tunnel(text: str | None) -> Tunnel | None:
     """Parse a `--via` value into a tunnel, or return None if it is empty. Raises ConfigError if it is invalid."""
     if not text:
         return None
+    if refusal := refusal_in(text):
+        raise ConfigError(refusal)
     from ktui.adapters.tunnels.parse import parse_via
 
     return parse_via(text)

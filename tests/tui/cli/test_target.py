@@ -40,6 +40,7 @@ def config() -> Path:
     file = user_config_path("ktui", appauthor=False) / "config.toml"
     file.parent.mkdir(parents=True)
     file.write_text(CONFIG)
+    file.chmod(0o600)
     return file
 
 

@@ -126,7 +126,7 @@ def test_alert_receivers_apply_only_to_their_own_profile(chosen: Choose) -> None
 
 
 @pytest.mark.parametrize(
-    "value", ['["https://h/s3cret"]', '"http://me:s3cret@h/api/v2/alerts"', "[{ prompt = true }]", "[3]"]
+    "value", ['["https://h/s3cret"]', '"http://s3cret@h/api/v2/alerts"', "[{ prompt = true }]", "[3]"]
 )
 def test_config_rejects_an_alert_receiver_that_is_invalid_or_contains_an_inline_secret(
     value: str, tmp_path: Path
