@@ -66,6 +66,19 @@ def undecidable(part: RecordPart) -> ValueError:
     )
 
 
+def _never_decoded(part: RecordPart, data: bytes | None) -> ValueError:
+    """Build the error for a decoded copy that nothing else in the line describes, as when jq creates one."""
+    advice = (
+        f"Skip null {part}s in the edit: `if .{part} then EDIT else . end`"
+        if data is None
+        else f"Export the record again with its schema, or with `--{part}-format json` for plain JSON"
+    )
+    return ValueError(
+        f'"decoded.{part}" differs from "{part}" and has no digest, so ktui cannot tell which one to write. The edit '
+        f"may have added it to a {part} that was not decoded. {advice}"
+    )
+
+
 def resolve_without_schema(document: Mapping[str, Any], part: RecordPart, data: bytes | None) -> bytes | None:
     """Return the bytes to write for a part with a decoded copy that no schema of the target applies to.
 
@@ -80,7 +93,7 @@ def resolve_without_schema(document: Mapping[str, Any], part: RecordPart, data: 
     name = decoded.get(f"{part}_format")
     if digest is None:
         if not _may_agree(document, part, data):
-            raise undecidable(part)
+            raise undecidable(part) if name is not None else _never_decoded(part, data)
         return data
     assert data is not None
     if name is None:

@@ -520,6 +520,15 @@ def test_edit_of_a_decoded_copy_that_tail_did_not_write_is_refused(field: str, v
         produce(line)
 
 
+@pytest.mark.parametrize(
+    ("value", "advice"), [(b'{"id": 1}', "--value-format json"), (None, "if .value then")]
+)
+def test_edit_of_an_undecoded_value_says_how_to_decode_or_skip_it(value: bytes | None, advice: str) -> None:
+    line = json.loads(record_line(record(value=value))) | {"decoded": {"value": {"state": "PAID"}}}
+    with pytest.raises(ConfigError, match=advice):
+        produce(line)
+
+
 def test_edited_header_is_written_beside_an_unedited_value() -> None:
     value = gzip.compress(b"{}", 1)
     line = json.loads(record_line(record(value=value, headers=HEADERS), Decoder(formats=AUTO_FORMATS)))
