@@ -365,11 +365,17 @@ async def _detect_partitioner(admin: AdminClient, change: Produce, timeout_s: fl
     return placement
 
 
+def _with_placement_advice(harm: Harm) -> Harm:
+    """Name the options that put a key in its partition, which confirming the harm does not."""
+    advice = "Choose the key's partition with --partition, or with --keep-partition for lines of `ktui tail --json`."
+    return replace(harm, sentence=f"{harm.sentence} {advice}")
+
+
 def _previewed_harms(placement: KeyPlacement | None) -> tuple[HarmCheck, ...]:
     """Return the harm that any key would cause, for a dry run, which reads no input."""
     if placement is None or not (placement.is_compacted and placement.is_unexplained):
         return ()
-    harms = (placement.misplacement(),)
+    harms = (_with_placement_advice(placement.misplacement()),)
 
     async def measure(_: AdminClient) -> tuple[Harm, ...]:
         return harms
@@ -423,7 +429,7 @@ class _RecordChecks:
         self.preparer.partitioner = self._placement.partitioner
         self.checks_keys = self._placement.is_unexplained or bool(self._placement.moved)
         if harm := self._placement.harm(record):
-            await self.accept(harm)
+            await self.accept(_with_placement_advice(harm))
             self.checks_keys = False
 
 

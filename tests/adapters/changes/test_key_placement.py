@@ -159,8 +159,11 @@ async def test_nothing_is_sampled_without_a_key_to_place_or_with_a_named_partiti
 async def test_record_that_may_miss_the_value_that_it_replaces_is_a_harm(users, place, policy, value) -> None:
     users.fill(place, policy)
     key = next(key for key in KEYS if place(key) % 6 != java(key) % 6)
+    change, executor = Produce("users", Given(NewRecord(value, key))), users.executor()
     with pytest.raises(GuardError, match="--confirm users"):
-        await users.write(NewRecord(value, key))
+        await executor.apply(await executor.plan(change))
+    (harm,) = change.tally.harms
+    assert "with --partition, or with --keep-partition" in harm.sentence
     assert {value for log in users.logs for value in log.values()} == {b"old"}
 
 
