@@ -37,7 +37,7 @@ from ktui.adapters.changes.late_harms import LateHarms
 from ktui.adapters.changes.lock import WriteLock
 from ktui.adapters.changes.observer import OBSERVER
 from ktui.adapters.changes.operation import ApplyContext, PlanContext, ReportProgress
-from ktui.adapters.changes.optional_reads import optional_reads_timeout
+from ktui.adapters.changes.optional_reads import best_effort, optional_reads_timeout
 from ktui.adapters.changes.outdated_plans import outdated_plan_error
 from ktui.adapters.changes.permissions import missing_permissions
 from ktui.adapters.changes.plan import (
@@ -63,10 +63,12 @@ from ktui.adapters.changes.user_sources import shared_user_sources
 from ktui.adapters.changes.waiting import WaitPolicy
 from ktui.adapters.client.connections.blocking.policy import Purpose, sending_as
 from ktui.adapters.client.connections.cluster_options import options_for_changes
+from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.connections.guarded_profiles import added_safeguards, recognize, with_safeguards
 from ktui.adapters.client.requests.change_result import ChangeResult
-from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.client.requests.config_reader import check_outage_early
+from ktui.adapters.cluster.model import ClusterSnapshot, Mode
 from ktui.adapters.common.concurrency import gather_all, gather_pair, in_background
 from ktui.adapters.common.errors import (
     AdapterError,
@@ -217,10 +219,10 @@ class ChangeExecutor:
         context = self.plan_context(identity)
         if operation.overlaps_checks:
             draft, missing = await gather_pair(
-                self._draft(context, change), self._missing_permissions(change)
+                self._draft_and_check_zookeeper(context, change), self._missing_permissions(change)
             )
         else:
-            draft = await self._draft(context, change)
+            draft = await self._draft_and_check_zookeeper(context, change)
             missing = await self._missing_permissions(draft.change)
         plan = self._complete_plan(draft, identity, missing)
         if draft.receiver is None and self.snapshot().has_no_controller:
@@ -240,6 +242,15 @@ class ChangeExecutor:
             self._can_read_zookeeper,
             audit=self._audit,
         )
+
+    async def _draft_and_check_zookeeper(self, context: PlanContext, change: Change) -> PlanDraft:
+        will_write = operation_for(change).writes_to_zookeeper and not self.is_dry_run
+        if not will_write or context.identity.mode is not Mode.ZOOKEEPER:
+            return await self._draft(context, change)
+        # Only the request's own guard refuses the change, and it repeats a check that has failed or is outdated.
+        checking = best_effort(self.admin.client.on_any_broker(ApiKey.DESCRIBE_CONFIGS, check_outage_early))
+        draft, _ = await gather_pair(self._draft(context, change), checking)
+        return draft
 
     async def _draft(self, context: PlanContext, change: Change) -> PlanDraft:
         operation = operation_for(change)

@@ -177,6 +177,8 @@ class Operation(ABC, Generic[C]):
     """Whether `plan` reads `PlanContext.snapshot`. Only then does the CLI wait for the full cluster metadata."""
     _confirmation: ClassVar[Confirmation] = NO_CONFIRMATION
     _confirms_by_name: ClassVar[bool] = False
+    writes_to_zookeeper: ClassVar[bool] = False
+    """Whether to look for a ZooKeeper outage during planning, so that the change's request need not wait for that."""
     overlaps_checks: ClassVar[bool] = False
     """Whether planning leaves the required permissions as they are, and `recheck` only reads a broker's metadata.
 

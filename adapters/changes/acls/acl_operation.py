@@ -39,6 +39,7 @@ class AclChangeOperation(Operation[R]):
 
     fields = ACL_FIELDS
     overlaps_checks = True
+    writes_to_zookeeper = True
     did: ClassVar[str]
     """The past participle used in result messages, such as `created`."""
     unseen: ClassVar[str]

@@ -70,6 +70,7 @@ class CreateTopicOperation(Operation[CreateTopic]):
     fields = CREATE_FIELDS
     supports_validation = True
     overlaps_checks = True
+    writes_to_zookeeper = True
     spends_quota = True
 
     def build_change(self, values: Values) -> CreateTopic:

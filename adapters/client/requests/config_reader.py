@@ -65,6 +65,12 @@ async def blocking_link(link: Link) -> Link:
     return link if reader is None else await reader.blocking_link(link)
 
 
+async def check_outage_early(link: Link) -> None:
+    """Look for an outage now, so that a blocking request that follows at once can share the result."""
+    if (reader := await config_reader_for(link)) is not None:
+        await reader.check_before_request(link)
+
+
 async def check_outage(pool: BrokerPool, timeout_s: float, busy_lane: Lane) -> None:
     """Have the pool's reader look for an outage. The request that waits for the result occupies `busy_lane`."""
     assert pool.config_reader is not None
