@@ -65,16 +65,20 @@ async def count_losses(client: KafkaClient, reduced: Sequence[ReducedTopic]) -> 
     filled = {key: log for key, log in ranges.items() if log.first < log.end}
     lookup = TimeLookup.for_topics(client, topics, leaders, is_exact=False)
     new_ms = {name: one.time.new for name, one in reductions.items() if one.time and one.time.new is not None}
-    starts = await _first_kept(lookup, filled, new_ms)
+    limited = [key for key in filled if reductions[key[0]].size]
+    starts, sizes = await gather_pair(
+        _first_kept(lookup, filled, new_ms), _read_sizes(client, limited, leaders)
+    )
     # The usual change deletes nothing, and needs neither of the following reads.
     losing = {key: log for key, log in filled.items() if starts.get(key, log.first) > log.first}
-    sized = [key for key in filled if key in losing or reductions[key[0]].size]
+    unsized = [key for key in losing if not reductions[key[0]].size]
     old_ms = {
         name: int(one.time.old) for name, one in reductions.items() if one.time and isfinite(one.time.old)
     }
-    old_starts, sizes = await gather_pair(
-        _first_kept(lookup, losing, old_ms), _read_sizes(client, sized, leaders)
+    old_starts, other_sizes = await gather_pair(
+        _first_kept(lookup, losing, old_ms), _read_sizes(client, unsized, leaders)
     )
+    sizes = {**sizes, **other_sizes}
     losses = []
     for one in reduced:
         loss = TopicLoss(one.topic)

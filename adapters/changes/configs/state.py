@@ -14,7 +14,7 @@ from ktui.adapters.changes.topics.configs import ALL_BROKERS, ConfigOwner, read_
 from ktui.adapters.client.requests.config_values import ConfigResourceType, ConfigSource, ConfigValue
 from ktui.adapters.client.requests.topic_defaults import PARENTS
 from ktui.adapters.client.types import TopicDescription
-from ktui.adapters.common.concurrency import gather_all
+from ktui.adapters.common.concurrency import gather_all, gather_pair
 from ktui.frozen import frozen
 
 Configs = Mapping[str, ConfigValue]
@@ -67,9 +67,13 @@ async def read_config_state(
     # The synonyms, which hold the inherited values, come with the documentation.
     current = await _read_current(context.admin, owner, with_documentation=bool(reverted))
     known = current or {}
-    inherited = await read_inherited(context, owner, (known[key] for key in reverted if key in known))
     removed = removed_keys(owner, deletes, known)
+    reading = read_inherited(context, owner, (known[key] for key in reverted if key in known))
     brokers: Mapping[int, Configs | None] = {}
+    if topic and _may_revert_to_a_risk(removed, known):
+        inherited, brokers = await gather_pair(reading, _read_each_broker(context, with_documentation=False))
+    else:
+        inherited = await reading
     fallbacks = {}
     reverts = {key: inherited[key].value if key in inherited else None for key in removed}
     if owner == ConfigOwner.all_brokers():
@@ -80,8 +84,6 @@ async def read_config_state(
             if configs
         }
         reverts = {key: _common_value(key, fallbacks.values()) for key in removed}
-    elif topic and _may_revert_to_a_risk(removed, known):
-        brokers = await _read_each_broker(context, with_documentation=False)
     elif owner.kind is ConfigResourceType.BROKER:
         brokers = {int(owner.name): current or None}
     return ConfigState(owner, topic, current, inherited, sets, reverts, brokers, fallbacks)
