@@ -7,7 +7,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from typing import Final
 
 from ktui.adapters.changes.configs.broker_names import unknown_keys
-from ktui.adapters.changes.configs.effects import TopicEffect
+from ktui.adapters.changes.configs.effects import TopicEffect, Transition
 from ktui.adapters.changes.configs.record_harms import name_topics
 from ktui.adapters.changes.configs.reductions import RETENTION_KEYS, settings_of
 from ktui.adapters.changes.configs.state import ConfigState
@@ -22,6 +22,7 @@ from ktui.adapters.cluster.model import MIN_ISR
 from ktui.adapters.cluster.topic_names import REMOTE_METADATA_TOPIC
 from ktui.adapters.common.formats import name_brokers
 from ktui.adapters.common.suggestions import suggest
+from ktui.adapters.parsing.duration_text import format_exact_duration
 
 _MEASURED: Final = frozenset(
     {*RETENTION_KEYS, *(parent for key in RETENTION_KEYS for parent in PARENTS[key]), REMOTE_STORAGE}
@@ -90,8 +91,20 @@ def _named_topic_warnings(
         for one in effect.transitions
     ):
         yield "A compacted topic rejects records without a key."
+    yield from dict.fromkeys(filter(None, map(_expiry_warning, effect.transitions)))
     if any(risk.removes_records for risk in _unmeasured(risks)):
         yield from remote_metadata_warnings(effect.topic.name)
+
+
+def _expiry_warning(transition: Transition) -> str | None:
+    """Warn that a compacted topic starts to lose keys. Records that are still young make that no harm yet."""
+    new = settings_of(transition.new)
+    if settings_of(transition.old).has_retention is not False or not new.has_retention:
+        return None
+    if new.retention_ms is None or new.retention_ms < 0:
+        return None
+    age = format_exact_duration(new.retention_ms)
+    return f"Records will be permanently deleted once they are {age} old, even the latest one of a key."
 
 
 def _inheritor_warnings(

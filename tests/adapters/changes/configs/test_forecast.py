@@ -94,6 +94,26 @@ async def test_harm_counts_the_records_that_only_the_new_retention_deletes(
     assert f"deletes {lost}" in text if lost else text == ""
 
 
+@pytest.mark.parametrize(
+    ("old", "sets", "is_warned"),
+    [
+        ("compact", {"cleanup.policy": "delete"}, True),
+        ("compact", {"cleanup.policy": "compact,delete"}, True),
+        ("compact", {"cleanup.policy": "delete", "retention.ms": "-1"}, False),
+        ("compact", {"retention.ms": days(7)}, False),
+        ("compact,delete", {"cleanup.policy": "delete"}, False),
+    ],
+)
+async def test_young_keys_that_start_to_expire_get_a_warning_but_no_harm(
+    cluster, executor, old, sets, is_warned
+):
+    fill(cluster, "orders", 0)
+    cluster.configs["orders"] = {"cleanup.policy": old}
+    plan = await executor.plan(AlterConfig(ORDERS, sets))
+    assert plan.harms == ()
+    assert ("deleted once they are 7d old" in str(plan.warnings)) is is_warned
+
+
 async def test_retention_is_lowered_only_with_the_topic_name(cluster, executor):
     plan = await executor.plan(AlterConfig(ORDERS, {"retention.ms": days(1)}))
     with pytest.raises(GuardError):
