@@ -79,13 +79,16 @@ def _loss_harms(state: ConfigState, losses: Sequence[TopicLoss]) -> Iterator[Har
         yield _harm(state, f"{text} Records without a key are deleted, and new ones are rejected.", names)
     if names := [loss.topic.name for loss in losses if loss.uncounted]:
         count = sum(loss.uncounted for loss in losses)
-        reason = (
-            f"ktui counts at most {MAX_COUNTED_PARTITIONS:,} partitions"
-            if sum(len(loss.topic.partitions) for loss in losses) > MAX_COUNTED_PARTITIONS
-            else "The new limit, their offsets or their size could not be read"
-        )
         text = f"The new retention may permanently delete records in {counted(count, 'partition')}"
-        yield _harm(state, f"{text} of {name_topics(names)}. {reason}.", names)
+        yield _harm(state, f"{text} of {name_topics(names)}. {_why_uncounted(losses)}.", names)
+
+
+def _why_uncounted(losses: Sequence[TopicLoss]) -> str:
+    if sum(len(loss.topic.partitions) for loss in losses) > MAX_COUNTED_PARTITIONS:
+        return f"ktui counts at most {MAX_COUNTED_PARTITIONS:,} partitions"
+    if all(loss.lacks_sizes for loss in losses if loss.uncounted):
+        return "Their size could not be read, which requires Describe on Cluster"
+    return "The new limit, their offsets or their size could not be read"
 
 
 def _limit_harms(state: ConfigState, reduced: Sequence[ReducedTopic]) -> Iterator[Harm]:

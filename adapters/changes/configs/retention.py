@@ -48,6 +48,8 @@ class TopicLoss:
     """The number of records that compaction may replace."""
     uncounted: int = 0
     """The number of partitions that may hold records, and whose loss is unknown."""
+    lacks_sizes: bool = False
+    """Whether a size limit could not be compared, because a partition's size is unknown."""
 
     @property
     def records(self) -> int:
@@ -125,6 +127,7 @@ def _add_partition(loss: TopicLoss, index: int, reduction: Reduction, log: _Log)
     if reduction.size is not None:
         if reduction.size.new is None or log.size is None:
             is_unknown = True
+            loss.lacks_sizes |= log.size is None and not reduction.is_tiered
         else:
             old_start = max(old_start, log.first_within(reduction.size.old))
             new_start = max(new_start, log.first_within(reduction.size.new))

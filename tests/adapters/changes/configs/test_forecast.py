@@ -169,7 +169,9 @@ async def test_size_limit_that_cannot_be_compared_harms_only_a_topic_with_record
     fill(cluster, "orders", *ages)
     cluster.may_read_sizes = fault != "denied"
     cluster.configs["orders"] = {"remote.storage.enable": str(fault == "tiered")}
-    assert ("may permanently delete" in await harms(ORDERS, {"retention.bytes": "1000000"})) is bool(ages)
+    text = await harms(ORDERS, {"retention.bytes": "1000000"})
+    assert ("may permanently delete" in text) is bool(ages)
+    assert ("requires Describe on Cluster" in text) is (bool(ages) and fault == "denied")
 
 
 async def test_shorter_time_is_measured_without_the_permission_to_read_sizes(cluster, harms):
