@@ -7,8 +7,9 @@ from collections.abc import Awaitable, Mapping
 from typing import TypeVar
 
 from ktui.adapters.changes.evidence import ChangeEvidence
+from ktui.adapters.changes.guard import GuardName
 from ktui.adapters.changes.plan import OutcomeState
-from ktui.adapters.common.errors import AdapterError, RequestError
+from ktui.adapters.common.errors import AdapterError, GuardError, RequestError
 
 T = TypeVar("T")
 
@@ -41,11 +42,8 @@ def combine_deletions(
         for evidence in sent
         for message in (evidence.sentences[1:] if evidence.is_confirmed else evidence.sentences)
     ]
-    # These errors already name their resource.
     notes += [
-        str(error)
-        if isinstance(error, RequestError) or str(error).startswith(f"{name} was not")
-        else f"{name} was not deleted: {error}"
+        str(error) if _names_its_resource(error) else f"{name} was not deleted: {error}"
         for name, error in failed.items()
     ]
     text = f"Deleted {done} {noun}." if done == count else f"Deleted {done} of {count} {noun}."
@@ -59,4 +57,10 @@ def combine_deletions(
         pending=pending,
         is_complete=not failed,
         notes=tuple(notes),
+    )
+
+
+def _names_its_resource(error: AdapterError) -> bool:
+    return isinstance(error, RequestError) or (
+        isinstance(error, GuardError) and error.guard == GuardName.BACKUP
     )

@@ -10,7 +10,6 @@ import pytest
 from ktui.adapters.changes import kafka_admin
 from ktui.adapters.changes.admin import TopicDefaults
 from ktui.adapters.changes.change import SubjectKind
-from ktui.adapters.changes.groups import coordinators as groups
 from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.topic_spec import CreateTopic, DeleteTopic
 from ktui.adapters.changes.topics import offset_ranges
@@ -38,8 +37,8 @@ from ktui.adapters.common.errors import (
     ConnectStep,
     FailureKind,
     NoResponseError,
-    RequestError,
 )
+from ktui.adapters.groups import directory
 from ktui.adapters.groups.model import GroupListing, GroupType
 from tests.support.clusters.stubs import StubPool
 
@@ -231,18 +230,17 @@ async def test_group_permissions_are_read_from_the_coordinator(
     async def no_topic(self: KafkaClient, name: str) -> None:
         return None
 
-    monkeypatch.setattr(groups, "list_groups", groups_of)
+    listing = AsyncMock(side_effect=groups_of)
+    monkeypatch.setattr(directory, "list_groups", listing)
     monkeypatch.setattr(kafka_admin, "group_operations", operations)
     monkeypatch.setattr(KafkaClient, "describe_topic", no_topic)
     monkeypatch.setattr(KafkaClient, "avoiding_stale_brokers", lambda _, read: read())
     admin = BrokerAdmin(context.pool)
     actual = await admin.authorized_operations(SubjectKind.GROUP, "billing")
     assert actual == (None if kind is None else {AclOperation.READ})
-    listing = AsyncMock(wraps=groups._list_all_groups)
-    monkeypatch.setattr(groups, "_list_all_groups", listing)
-    with pytest.raises(RequestError, match="Group other does not exist"):
-        await admin.authorized_operations(SubjectKind.GROUP, "other")
-    assert listing.await_count == 1
+    one_round = listing.await_count
+    assert await admin.authorized_operations(SubjectKind.GROUP, "other") is None
+    assert listing.await_count == 2 * one_round
 
 
 @pytest.mark.parametrize("reported", [frozenset({AclOperation.DESCRIBE}), frozenset[AclOperation]()])

@@ -71,8 +71,11 @@ def test_a_second_watcher_of_the_same_cluster_is_refused(tmp_path: Path) -> None
 
 
 def test_health_history_write_failure_is_reported_until_a_write_succeeds(tmp_path: Path) -> None:
-    memory = WatchStateStore("prod", tmp_path)
+    blocker = tmp_path / "state"
+    blocker.touch()
+    memory = WatchStateStore("prod", blocker)
     assert not memory.write(FILE, {})
+    blocker.unlink()
     assert "day.json cannot be written" in str(memory.failure)
     os.close(memory.claim())
     assert memory.write(FILE, {})

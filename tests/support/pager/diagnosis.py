@@ -17,6 +17,7 @@ from ktui.adapters.groups.causes.inspection import GroupInspection
 from ktui.adapters.groups.causes.inspector import RetentionLimits
 from ktui.adapters.groups.causes.offsets import LOOKBACK_S, PartitionBounds
 from ktui.adapters.groups.causes.unread_records import NextRecordResult
+from ktui.adapters.groups.directory import Coverage, ListedGroups
 from ktui.adapters.groups.model import PartitionOffset
 from tests.adapters.groups.coordinators import pool_of
 from tests.support.pager.real_cases import CASES, FAULT_AT
@@ -72,7 +73,9 @@ def _requests(source: RecordedCluster, name: str) -> dict[str, Any]:
 
     retention = RetentionLimits(int(CASES[name].config.get("retention.ms", 604_800_000)) / 1000)
     return {
-        "inspection.GroupReader.list_all": lambda _: {name: source.listing(1)[0]},
+        "inspection.GroupReader.search": lambda *_: ListedGroups(
+            {name: source.listing(1)[0]}, {}, Coverage(), loaded=frozenset(), unloaded=frozenset()
+        ),
         "inspection.read_group_log": lambda *_: source.group_log(name),
         "inspection.read_groups": lambda *_: {name: source.report(1, name)},
         "inspection.fetch_bounds": lambda _, parts: {key: bounds(key) for key in keys(parts)},

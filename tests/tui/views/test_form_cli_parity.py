@@ -37,7 +37,7 @@ async def test_config_form_sends_several_configs_in_one_request(tmp_path: Path) 
         await ui.until(lambda: "policy=compact" in ui.text)
         await ui.press("ctrl+s")
         await ui.until(lambda: "→ compact" in ui.text and "→ 5s" in ui.text)
-        await ui.type("yes")
+        await ui.type(ui.app.screen.expected)
         await ui.press("enter")
         await ui.until(lambda: "Changed " in ui.text)
         assert len(stage.sent(ApiKey.INCREMENTAL_ALTER_CONFIGS)) == 1

@@ -47,7 +47,7 @@ class SafeToStopView(DetailedTableView):
     ABOUT = HelpPage(
         "Check whether a node is safe to stop, and follow a rolling restart.",
         (
-            ("SAFE?", "causes outage: waiting will not help; wait: see Rolling restart"),
+            ("SAFE?", "causes outage: waiting is no use; wait: see Rolling restart"),
             ("OFFLINE", "partitions that would be unavailable for reads and writes"),
             ("UNDER MIN ISR", "would reject acks=all writes and serve no new records"),
             ("AT MIN ISR", "would be unwritable or offline after one more failure"),

@@ -317,7 +317,7 @@ async def test_offsets_of_a_failed_group_are_saved_privately(
 
 
 async def test_offsets_that_cannot_be_saved_are_shown(restore_to, monkeypatch) -> None:
-    monkeypatch.setattr(restore_steps, "write_atomically", Mock(side_effect=OSError(28, "Disk full")))
+    monkeypatch.setattr(restore_steps, "write_private", Mock(side_effect=OSError(28, "Disk full")))
     assert "orders,0,7" in (await restore_to(NEW))._save_offsets("billing", {("orders", 0): 7})
 
 

@@ -52,7 +52,9 @@ def shown(monkeypatch: pytest.MonkeyPatch, members: RespondingLink) -> dict[str,
 
     @asynccontextmanager
     async def open_cluster(target: ConnectionConfig, **_: object) -> AsyncIterator[Any]:
-        pool = SimpleNamespace(link=lambda *_, **__: members, address_of=KnownBrokers().address_of)
+        pool = SimpleNamespace(
+            link=lambda *_, **__: members, address_of=KnownBrokers().address_of, choice=KnownBrokers().choice
+        )
         yield SimpleNamespace(
             check_ensemble=AsyncMock(),
             has_checked_ensemble=False,
@@ -138,7 +140,11 @@ async def test_status_looks_up_the_start_time_of_each_connector_failure_only_onc
 
     monkeypatch.setattr(status_connectors, "load_state_times", with_states_since)
     cluster: Any = SimpleNamespace(
-        pool=SimpleNamespace(link=lambda *_, **__: RespondingLink(), address_of=KnownBrokers().address_of)
+        pool=SimpleNamespace(
+            link=lambda *_, **__: RespondingLink(),
+            address_of=KnownBrokers().address_of,
+            choice=KnownBrokers().choice,
+        )
     )
     target, dated = ConnectionConfig(connect=parse_web_addresses((stub.url,), ""), timeout_s=0.5), {}
     stub.put("to-s3", "FAILED")

@@ -111,7 +111,7 @@ def _stalled_export(monkeypatch: pytest.MonkeyPatch) -> None:
 async def start_export(ui: Console, tails: Tails) -> None:
     await publish_tail(ui, tails.last, RECORDS)
     await run(ui, "export csv")
-    await ui.until(lambda: bool(exported_files("csv")))
+    await ui.until(lambda: bool(exported_files("partial")))
 
 
 @pytest.mark.usefixtures("_stalled_export")
@@ -126,7 +126,7 @@ async def test_user_is_reminded_of_an_interrupted_record_export_unless_they_canc
         else:
             screen_of(ui).workers.cancel_group(screen_of(ui), "export")
         await ui.until(lambda: not screen_of(ui)._is_exporting)
-    assert not exported_files("csv")
+    assert not exported_files()
     assert (last_export().reminder() is None) is is_cancelled
 
 
