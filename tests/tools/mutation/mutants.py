@@ -23,6 +23,7 @@ TARGETS: Final = {
         "changes/operations/delete_*.py changes/backups.py changes/bulk_deletion.py changes/disputes.py"
         " changes/operations/elect_unclean.py changes/operations/abort_transaction.py"
         " changes/operations/reset_offsets.py changes/operations/cancel_reassignment.py"
+        " changes/reassignments/move_harms.py"
         " changes/offsets_at_time.py changes/groups/offsets_operation.py"
         " changes/operations/alter_config*.py changes/elections/config_effects.py changes/configs/*.py"
         " changes/harms.py"
