@@ -17,6 +17,8 @@ _USER_PASSWORD: Final = re.compile(r"(?:-[uU]|--(?:proxy-)?user)[^:]*:(.+)")
 """Matches an option of curl and similar programs with its `USER:PASSWORD`. The user may be empty."""
 _USER_OPTION: Final = re.compile(r"-[a-zA-Z]*[uU]|--(?:proxy-)?user")
 """Matches such an option if its value is the next argument."""
+_OPTION_SEPARATOR: Final = re.compile(r"(?<!\\),")
+"""Separates the options of a socat address, in which a backslash escapes a comma."""
 _SCHEMES: Final = ("bearer", "basic")
 """The words that precede the credentials in an `Authorization` header."""
 _MIN_LENGTH: Final = 3
@@ -43,7 +45,7 @@ def _secrets(argv: Sequence[str]) -> Iterator[str]:
         name, _, value = argument.partition("=")
         if _SETTING_NAME.fullmatch(name) and _SECRET_NAME.search(name):
             # The branches below split the value, and its later parts are named like nothing.
-            yield value
+            yield from (value, value.partition(":")[2])
         if previous.startswith("-") and "=" not in previous and _SECRET_NAME.search(previous):
             yield from (argument, argument.partition(":")[2])
         elif login := _USER_PASSWORD.match(argument):
@@ -56,8 +58,9 @@ def _secrets(argv: Sequence[str]) -> Iterator[str]:
             yield argument.removeprefix("-p")
         elif " " in argument:  # A script for `sh -c`, or a ProxyCommand.
             yield from _secrets(_split(argument))
-        elif "," in argument:  # The options of a socat address.
-            yield from _secrets(argument.split(","))
+        elif len(options := _OPTION_SEPARATOR.split(argument)) > 1:
+            for secret in _secrets(options):
+                yield from (secret, secret.replace("\\,", ","))
         elif _SECRET_NAME.search(name):
             yield from (value, value.partition(":")[2])
 

@@ -55,3 +55,16 @@ def test_variable_in_place_of_the_program_is_masked_in_the_label():
 def test_secret_with_a_comma_or_space_is_masked_whole(name, secret) -> None:
     argv = ["env", f"{name}={secret}", "relay.example"]
     assert mask_arguments(" ".join(argv), argv) == f"env {name}=*** relay.example"
+
+
+@pytest.mark.parametrize(
+    ("argument", "echoed"),
+    [
+        ("--proxy-auth=ann:abc123,def456", "abc123,def456"),
+        ("--proxy-auth=ann:abc123 def456", "abc123 def456"),
+        (r"PROXY:gate,proxyauth=ann:abc123\,def456,proxyport=3128", r"abc123\,def456"),
+        (r"PROXY:gate,proxyauth=ann:abc123\,def456,proxyport=3128", "abc123,def456"),
+    ],
+)
+def test_password_after_a_user_name_is_masked_whole(argument, echoed) -> None:
+    assert mask_arguments(f"rejected {echoed} at 3128", ["relay", argument]) == "rejected *** at 3128"
