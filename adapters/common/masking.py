@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 import re
 from collections.abc import Callable, Iterator, Sequence
+from contextlib import suppress
 from dataclasses import replace
 from functools import lru_cache
 from typing import Any, Final
@@ -113,7 +114,7 @@ def values_hidden_by(masked: DecodedText, reading: DecodedText) -> list[str] | N
         return None
     if not masked.is_masked:
         return []
-    if masked.text == MASK and not reading.text.lstrip().startswith(("{", "[")):
+    if masked.text == MASK and not reading.text.lstrip().startswith(("{", "[", '"')):
         return [reading.text.casefold()] if reading.text else []
     try:
         content = parse_json_last_wins(reading.text)
@@ -132,8 +133,11 @@ def _hidden_leaves(content: object, shown: object) -> Iterator[str]:
             yield from _hidden_leaves(value, shown[index] if isinstance(shown, list) else shown)
     elif shown == MASK and content is not None and not isinstance(content, bool):
         yield content if isinstance(content, str) else dump_exact_json(content)
-        if isinstance(content, str) and not content.isascii():  # A header can hold JSON with escapes.
-            yield json.dumps(content)[1:-1]
+        if isinstance(content, str):  # A header can hold JSON with escapes.
+            yield from {json.dumps(content, ensure_ascii=flag)[1:-1] for flag in (False, True)} - {content}
+            if _is_embedded_json(content):
+                with suppress(ValueError):
+                    yield from _hidden_leaves(parse_json_last_wins(content), MASK)
 
 
 def _without_branch_names(path: Sequence[PathStep], reading: DecodedText) -> list[tuple[PathStep, ...]]:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from typing import Final
+from urllib.parse import unquote, unquote_plus
 
 from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.common.masking import MASK, HiddenValues, MaskRule, Masks
@@ -37,6 +38,7 @@ _POSITION_HEADERS: Final = (
 """The headers that say where and how a record failed, or which schema it has, and nothing about its content."""
 _MIN_QUOTED_LENGTH: Final = 3
 """A shorter value occurs inside unrelated headers by chance, so it must equal the whole header."""
+_INTEGER_SIZES: Final = (4, 8)
 
 
 def origin_headers(headers: Headers) -> Headers:
@@ -67,6 +69,9 @@ class DeadLetterMasks(Masks):
             return headers
         masks_whole_value = any(rule.field is None and rule.part is RecordPart.VALUE for rule in rules)
 
+        # Such a dead letter may have null in place of the data, which leaves nothing to compare.
+        is_undecodable = any(name in _RAW_DATA_HEADERS for name, _ in headers)
+
         def is_hidden(name: str, value: bytes) -> bool:
             if name in _RAW_DATA_HEADERS or (key_rules and name in _KEY_HEADERS):
                 return True
@@ -77,7 +82,9 @@ class DeadLetterMasks(Masks):
             values = hidden_values()
             if values is not None and _quotes(value, values):
                 return True
-            return (masks_whole_value or values is None) and not any(extract_traces([(name, value)]))
+            return (masks_whole_value or is_undecodable or values is None) and not any(
+                extract_traces([(name, value)])
+            )
 
         return tuple(
             (name, MASK.encode() if value is not None and is_hidden(name, value) else value)
@@ -97,5 +104,15 @@ def _is_unmasked(name: str, rules: Sequence[MaskRule]) -> bool:
 
 
 def _quotes(header: bytes, values: Sequence[str]) -> bool:
-    text = header.decode(errors="replace").casefold()
-    return any(value in text if len(value) >= _MIN_QUOTED_LENGTH else value == text for value in values)
+    """Return whether a header has one of the values as text, percent-encoded or as a binary integer."""
+    text = header.decode(errors="replace")
+    forms = {form.casefold() for form in (text, unquote(text), unquote_plus(text))}
+    if len(header) in _INTEGER_SIZES:
+        number = str(int.from_bytes(header, signed=True))
+        if len(number) >= _MIN_QUOTED_LENGTH and number in values:
+            return True
+    return any(
+        value in form if len(value) >= _MIN_QUOTED_LENGTH else value == form
+        for form in forms
+        for value in values
+    )

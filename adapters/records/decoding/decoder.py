@@ -331,6 +331,8 @@ class Decoder:
             if values is None or (masked.text == MASK and all(rule.field for rule in rules)):
                 return None
             hidden += values
+            if masked.text == MASK:  # A header can hold the same bytes, such as those of a binary key.
+                hidden.append(data.decode(errors="replace").casefold())
         return hidden
 
     def has_schema(

@@ -107,3 +107,27 @@ def test_exception_that_quotes_a_value_is_masked_but_its_class_and_position_stay
     (cause,) = counter._accumulators
     assert ("SECRET" not in str(cause)) is is_masked
     assert (cause.id, cause.outer_id) == (unmasked.cause.id, unmasked.cause.outer_id)
+
+
+@pytest.mark.parametrize(
+    ("field", "data", "copy"),
+    [
+        (None, b'"ann@example.com"', b"ann@example.com"),
+        (None, b"\x01\xff\xfe\x80abc", b"\x01\xff\xfe\x80abc"),
+        (".email", b'{"email":"ann+1@example.com"}', b"user=ann%2B1%40example.com"),
+        (".name", b'{"name":"Ann Lee"}', b"name=Ann+Lee"),
+        (".name", rb'{"name":"Ann \"A\" Lee"}', rb'{"user":"Ann \"A\" Lee"}'),
+        (".outbox.card", rb'{"outbox":"{\"card\":\"4111\"}"}', b"4111"),
+        (".account", b'{"account":123456789}', (123456789).to_bytes(8)),
+    ],
+)
+def test_header_with_a_masked_value_in_another_notation_is_hidden(field, data, copy) -> None:
+    decoder = Decoder(masks=DeadLetterMasks((MaskRule("orders", field, RecordPart.KEY),)))
+    original = record(topic="orders", key=data, headers=(("copy", copy), ("type", b"paid")))
+    assert decoder.masked_headers(original) == (("copy", b"***"), ("type", b"paid"))
+
+
+def test_headers_are_hidden_if_a_dead_letter_has_null_for_a_value_that_could_not_be_deserialized() -> None:
+    failure = (*quarkus_headers("orders", 0, 1, "X", "no"), ("deserialization-failure-data", ORDER))
+    letter = record(topic="dlq", value=None, headers=(*failure, ("card", b"4111")))
+    assert dict(DECODER.masked_headers(letter))["card"] == b"***"
