@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 from datetime import UTC
+from types import SimpleNamespace
 
 import pytest
 
@@ -15,6 +16,7 @@ from ktui.adapters.dlq.dead_letter import parse_dead_letter
 from ktui.adapters.dlq.masks import DeadLetterMasks
 from ktui.adapters.records.decoding.decoder import Decoder
 from ktui.adapters.records.resend.loader import create_resend_draft
+from ktui.tui.cli.dlq.causes import _cause_document
 from ktui.tui.cli.records import tail_text
 from ktui.tui.exports import record_json
 from tests.support.clients.dead_letters import connect_headers, quarkus_headers, spring_headers
@@ -131,3 +133,15 @@ def test_headers_are_hidden_if_a_dead_letter_has_null_for_a_value_that_could_not
     failure = (*quarkus_headers("orders", 0, 1, "X", "no"), ("deserialization-failure-data", ORDER))
     letter = record(topic="dlq", value=None, headers=(*failure, ("card", b"4111")))
     assert dict(DECODER.masked_headers(letter))["card"] == b"***"
+
+
+@pytest.mark.parametrize("origin", ["orders", "clicks"])
+def test_json_of_a_cause_has_only_the_documented_fields(origin) -> None:
+    counter = CauseCounter("dlq", DECODER.masks.rules)
+    letter = record(topic="dlq", value=ORDER, headers=connect_headers(origin, 0, 1, "X", "no"))
+    counter._count_dead_letter(parse_dead_letter(letter))
+    ((cause, totals),) = counter._accumulators.items()
+    assert set(_cause_document(totals.summarize(cause, SimpleNamespace(letters=(), by_target={})))) == {
+        "id", "outer_id", "topic", "exception", "message", "root_exception", "root_message", "count", "first",
+        "last", "example", "sent_back", "sent_to", "came_back", "written_by",
+    }  # fmt: skip

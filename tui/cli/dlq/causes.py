@@ -21,6 +21,7 @@ from ktui.tui.text.formats import number
 from ktui.tui.text.sanitise import safe
 
 _TITLES: Final = ("ID", "COUNT", "SENT BACK", "SOURCE", "FIRST", "LAST", "CAUSE")
+_CAUSE_FIELDS: Final = ("id", "topic", "exception", "message", "root_exception", "root_message")
 _CSV_COLUMNS: Final = ("id", "count", "sent_back", "topic", "first", "last", "exception", "message")
 
 
@@ -60,7 +61,7 @@ def _cause_document(entry: CauseCount) -> dict[str, Any]:
     """Return the JSON representation of one cause and its counts."""
     partition, offset, _ = entry.newest[0].id
     return {
-        **entry.cause._asdict(),
+        **{name: getattr(entry.cause, name) for name in _CAUSE_FIELDS},
         "outer_id": entry.cause.outer_id,
         "count": entry.count,
         "first": _format_time(entry.first_ms),
