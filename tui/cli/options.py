@@ -245,7 +245,7 @@ def _run_change(command: Callable[..., R], target: ConnectionConfig, given: dict
             if given.get("exports"):
                 raise click.UsageError("--json and --export cannot be used together.")
             current_report().use_json()
-        return command(target=with_known_profiles(target, given.get("schema_registry")), **given)
+        return command(target=with_known_profiles(target), **given)
 
 
 def _pop_dry_run(context: click.Context, given: dict[str, Any]) -> bool:

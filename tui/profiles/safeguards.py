@@ -2,16 +2,18 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from contextlib import suppress
 from dataclasses import replace
 from typing import Final, NamedTuple
+from urllib.parse import urlsplit
 
 from ktui.adapters.client.connections.config import ConnectionConfig, is_production
 from ktui.adapters.client.connections.guarded_profiles import with_masks
 from ktui.adapters.common.addresses import is_loopback
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.guarded_profile import GuardedProfile
+from ktui.adapters.common.web_address import parse_web_addresses
 from ktui.tui.profiles.profile import Profile
 from ktui.tui.profiles.remembered_clusters import clusters_of
 
@@ -23,7 +25,8 @@ class _Endpoint(NamedTuple):
 
     host: str
     port: int
-    chroot: str
+    path: str
+    """The chroot of ZooKeeper, or the path of a URL."""
     is_loopback_of_tunnel: bool
 
 
@@ -32,30 +35,35 @@ def with_guarded_profiles(
 ) -> ConnectionConfig:
     """Return the target with the profiles to recognize. A profile at its own address is a deliberate choice.
 
-    `registry` is the URL of a Schema Registry, which stands for its profile's cluster if the target has no address.
+    `registry` is the URL of a Schema Registry that is about to be changed. It reports no cluster ID, so its
+    address always counts. The URL of a Connect worker counts like that of a broker.
     """
     own = profiles.get(target.name or "")
-    if target.guarded_profiles or (own is not None and is_at_own_address(target, own)):
-        return target
-    endpoints, guarded = _endpoints(target), []
+    is_chosen = own is not None and is_at_own_address(target, own)
+    endpoints = set[_Endpoint]() if is_chosen else _endpoints(target)
+    workers, registries = _workers(target), _services(target, [registry])
+    if own is not None:
+        workers -= _workers(own)
+        registries -= _services(own, [own.schema_registry])
+    guarded = []
     for profile in profiles.values():
         is_locked = is_production(profile.environment) and not profile.allows_writes
         has_safeguards = is_locked or profile.is_read_only or profile.protected_topics or profile.mask_rules
         if profile is own or not (has_safeguards and profile.enforces_safeguards):
             continue
+        shares_registry = bool(registries & _services(profile, [profile.schema_registry]))
+        shares_service = shares_registry or bool(workers & _workers(profile))
+        if is_chosen and (not shares_service or _endpoints(profile) & _endpoints(target)):
+            continue
         clusters = clusters_of(profile)
-        shares_address = (
-            not endpoints.isdisjoint(_endpoints(profile))
-            if endpoints
-            else _is_same_url(registry, profile.schema_registry)
-        )
+        shares_address = shares_service or bool(endpoints & _endpoints(profile))
         if clusters.ids or shares_address:
             guarded.append(
                 GuardedProfile(
                     profile.name,
                     clusters.ids,
                     shares_address=shares_address,
-                    is_identified=clusters.is_current,
+                    is_identified=clusters.is_current and not shares_registry,
                     environment=profile.environment,
                     color=profile.color,
                     is_read_only=profile.is_read_only,
@@ -66,9 +74,8 @@ def with_guarded_profiles(
             )
     if not guarded:
         return target
-    return with_masks(
-        replace(target, guarded_profiles=tuple(guarded), own_mask_rules=target.mask_rules), None
-    )
+    own_rules = target.own_mask_rules if target.guarded_profiles else target.mask_rules
+    return with_masks(replace(target, guarded_profiles=tuple(guarded), own_mask_rules=own_rules), None)
 
 
 def is_at_own_address(target: ConnectionConfig, profile: Profile) -> bool:
@@ -99,10 +106,17 @@ def _canonical(host: str) -> str:
     return _LOCALHOST[0] if name in _LOCALHOST else name
 
 
-def _is_same_url(first: str | None, second: str | None) -> bool:
-    """Return whether two URLs are the same apart from their schemes and credentials."""
-    if not first or not second:
-        return False
-    return (
-        len({url.partition("://")[2].rpartition("@")[2].rstrip("/").lower() for url in (first, second)}) == 1
-    )
+def _workers(cluster: Profile | ConnectionConfig) -> set[_Endpoint]:
+    return _services(cluster, (worker.url for worker in cluster.connect))
+
+
+def _services(cluster: Profile | ConnectionConfig, texts: Iterable[str | None]) -> set[_Endpoint]:
+    """Return the servers in lists of URLs, whatever their schemes and credentials."""
+    found = set()
+    for text in filter(None, texts):
+        with suppress(ConfigError):  # Using the URL reports it.
+            for url in (urlsplit(address.url) for address in parse_web_addresses([text], "invalid URL")):
+                host = url.hostname or ""
+                is_tunneled = bool(cluster.via) and is_loopback(host)
+                found.add(_Endpoint(_canonical(host), url.port or 0, url.path, is_tunneled))
+    return found

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import json
 import os
 import re
@@ -33,11 +34,15 @@ from ktui.tui.cli.connect_option import with_connect
 from ktui.tui.cli.console import run_console
 from ktui.tui.cli.guarded_clusters import for_health_check, with_known_profiles
 from ktui.tui.cli.options import connection_options
+from ktui.tui.cli.schemas.commands import schema
 from ktui.tui.profiles.config import config_path
 from ktui.tui.tty.charset import Charset
 from tests.adapters.changes.examples import EXAMPLES
 from tests.adapters.changes.fake_admin import FakeAdmin
+from tests.adapters.connectors.stub_worker import StubWorker
+from tests.support.programs.commands import run_command
 from tests.support.programs.emulator import Emulator
+from tests.support.programs.terminal import ktui
 from tests.tui.builders import NOW, small
 from tests.tui.cli.changes.change_runner import executor_for
 from tests.tui.harness import console
@@ -223,6 +228,61 @@ def test_profile_remembers_and_keeps_its_own_rules_only_at_its_own_address(words
 def test_registry_of_a_profile_is_guarded_without_a_cluster_address(url, is_locked):
     target_with(PRODUCTION + 'schema_registry = "http://registry.invalid"')
     assert with_safeguards(with_known_profiles(ConnectionConfig(), url), None).is_locked is is_locked
+
+
+@pytest.mark.parametrize(
+    ("words", "others", "is_refused"),
+    [
+        ((), "", True),
+        (("-b", "127.0.0.1:2"), "", True),
+        (("-p", "dev"), "", True),
+        (("-p", "admin"), "", False),
+        (("-p", "shared"), "", False),
+        ((), 'via = "ssh:bastion"', False),
+    ],
+)
+def test_schema_change_has_the_safeguards_of_the_profile_of_its_registry(
+    words, others, is_refused, monkeypatch
+):
+    registry, targets = 'schema_registry = "http://127.0.0.1:3"', []
+    config_path().write_text(
+        f'[profiles.prod]\nbootstrap_servers = "b.invalid:1"\n{ID}{PRODUCTION}{registry}\n{others}\n'
+        '[profiles.admin]\nbootstrap_servers = "b.invalid:1"\n'
+        '[profiles.dev]\nbootstrap_servers = "127.0.0.1:2"\nschema_registry = "http://127.0.0.1:4"\n'
+        f'[profiles.shared]\nbootstrap_servers = "127.0.0.1:2"\n{registry}\n'
+    )
+
+    async def change_service(target, *_, **__):
+        targets.append(target)
+        return 0
+
+    monkeypatch.setattr("ktui.tui.cli.changes.change_service.change_service", change_service)
+    monkeypatch.setattr("ktui.tui.cli.schemas.commands.run_command", lambda run: asyncio.run(run()))
+    schema.main(["delete", "a", "--schema-registry", "http://127.0.0.1:3", *words], standalone_mode=False)
+    assert with_safeguards(targets[0], "other" if words else None).is_locked is is_refused
+
+
+def test_worker_of_a_profile_that_has_never_connected_has_its_safeguards_and_masks():
+    def connector(*words: str):
+        return run_command(ktui("connector", *words, "--kafka-connect", worker.url))
+
+    with StubWorker() as worker:
+        worker.put("sink", "RUNNING", "FAILED")
+        unmasked = connector("describe", "sink", "--json").stdout
+        target_with(f'{PRODUCTION}{MASKED}kafka_connect = "{worker.url}"', "")
+        assert "locked by profile p0" in connector("pause", "sink").stderr
+        assert "***" not in unmasked
+        assert "***" in connector("describe", "sink", "--json").stdout
+        assert connector("pause", "sink", "--allow-writes").returncode == 0
+
+
+def test_worker_that_overrides_the_one_of_a_named_profile_has_the_masks_of_its_own_profile():
+    config_path().write_text(
+        f'[profiles.prod]\nbootstrap_servers = "b.invalid:1"\n{ID}{MASKED}kafka_connect = "http://127.0.0.1:3"\n'
+        '[profiles.dev]\nbootstrap_servers = "127.0.0.1:2"\n'
+    )
+    target = with_connect(from_options("-p", "dev"), "http://127.0.0.1:3")
+    assert [bool(with_masks(target, one).mask_rules) for one in ("cluster-a", "dev")] == [True, False]
 
 
 @pytest.mark.parametrize(

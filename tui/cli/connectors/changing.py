@@ -30,7 +30,8 @@ def handle_connector_change(
 
     The options are validated before any worker is queried for the connector.
     """
-    workers = create_workers(with_connect(target, given["connect"]))
+    target = with_connect(target, given["connect"])
+    workers = create_workers(target)
     is_new = operation.change is CreateConnector
     change = operation.build_change({**parse_field_values(operation, given), "worker": workers[0]})
     name, confirmed = change.connector, given.get(CONFIRMED)

@@ -129,7 +129,9 @@ class _SchemaChangeCommand(ChangeCommand):
         """Validate the change, read its files, apply it to the registry and return the exit code."""
         from ktui.adapters.schemas.subjects import call_registry
         from ktui.tui.cli.changes.change_service import change_service
+        from ktui.tui.cli.guarded_clusters import with_known_profiles
 
+        target = with_known_profiles(target, given["schema_registry"])
         request = operation.build_change(values)
         operation.check(request)
         change = await call_registry(lambda: operation.with_files(request))
