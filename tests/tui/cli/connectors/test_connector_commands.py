@@ -124,6 +124,7 @@ def test_connector_list_merges_several_connect_clusters(stub: StubWorker, tmp_pa
         login = other.url.replace("//", "//me:hunter2@")
         profile = f'[profiles.a]\nzookeeper = "{closed_port()}"\nkafka_connect = ["{stub.url}", "{login}"]\n'
         (tmp_path / "ktui" / "config.toml").write_text(profile)
+        (tmp_path / "ktui" / "config.toml").chmod(0o600)
         found = ktui("connector", "describe", "there", "-p", "a", "--timeout", "1", home=tmp_path)
         assert found.stdout.splitlines()[0] == "there"
         named = ktui("connector", "describe", "there", "-p", "a", "--kafka-connect", other.url, home=tmp_path)
