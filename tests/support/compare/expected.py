@@ -22,6 +22,15 @@ def _added(old: object, new: object) -> bool:
     return old is ABSENT
 
 
+def _is_extended(old: object, new: object) -> bool:
+    return str(new).startswith(str(old))
+
+
+def _is_replaced_note(old: object, new: object) -> bool:
+    notes = ("retention.ms: Records older than", "This is the first ACL on", "No ACLs will remain on")
+    return new is ABSENT and str(old).startswith(notes)
+
+
 def _same_but_numbers(old: object, new: object) -> bool:
     return re.sub(r"\d+", "", str(old)) == re.sub(r"\d+", "", str(new))
 
@@ -56,11 +65,28 @@ EXPECTED: Final = (
         "An idle metadata log grows",
     ),
     Expected("partition balance", "other_bytes", "Other programs write to the same disk"),
+    Expected("broker (list|describe)", "disk_free_bytes|free_bytes", "Other programs write to the same disk"),
     Expected("broker why", "response_ms", "Each run measures it"),
     Expected(
         "topic keys", "keys.(key|key_base64|partitions?)", "Equally frequent keys appear as they were fetched"
     ),
     Expected("broker safe-to-stop", "unavoidable", "A new field", _added, until="0.7.0"),
+    Expected("", "plan.(harms|confirm)", "New fields", _added, until="0.7.0"),
+    Expected("dlq send-back", "harms|superseded", "New fields", _added, until="0.7.0"),
+    Expected(
+        "config set|acl",
+        "warnings",
+        "Measured harms have replaced these notes",
+        _is_replaced_note,
+        until="0.7.0",
+    ),
+    Expected(
+        "config delete", "warnings", "A broker that is down may have a risky default", _added, until="0.7.0"
+    ),
+    Expected(
+        "schema delete", "warnings|parameters.config", "The erased config is kept", _added, until="0.7.0"
+    ),
+    Expected("schema delete", "undo", "The erased config is kept", _is_extended, until="0.7.0"),
 )
 
 
