@@ -84,7 +84,12 @@ class Masks:
         return self._cached_rules(topic, part)
 
     def mask_headers(
-        self, topic: str, headers: tuple[_Header, ...], hidden_values: HiddenValues
+        self,
+        topic: str,
+        headers: tuple[_Header, ...],
+        hidden_values: HiddenValues,
+        *,
+        is_tombstone: bool = False,
     ) -> tuple[_Header, ...]:
         """Return the headers to display. This returns them unchanged, and subclasses hide copies of masked data."""
         return headers

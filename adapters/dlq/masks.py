@@ -61,7 +61,9 @@ class DeadLetterMasks(Masks):
                 rules += super().rules_for(value.decode(errors="replace"), part)
         return rules
 
-    def mask_headers(self, topic: str, headers: Headers, hidden_values: HiddenValues) -> Headers:
+    def mask_headers(
+        self, topic: str, headers: Headers, hidden_values: HiddenValues, *, is_tombstone: bool = False
+    ) -> Headers:
         """Return the headers for display, hiding those that hold masked data or may hold it."""
         key_rules = self.rules_for(topic, RecordPart.KEY, headers)
         rules = key_rules + self.rules_for(topic, RecordPart.VALUE, headers)
@@ -69,8 +71,10 @@ class DeadLetterMasks(Masks):
             return headers
         masks_whole_value = any(rule.field is None and rule.part is RecordPart.VALUE for rule in rules)
 
-        # Such a dead letter may have null in place of the data, which leaves nothing to compare.
-        is_undecodable = any(name in _RAW_DATA_HEADERS for name, _ in headers)
+        # A null value leaves nothing to compare, but its headers can be those of the record that it replaces.
+        lacks_value = any(name in _RAW_DATA_HEADERS for name, _ in headers) or (
+            is_tombstone and any(rule.part is RecordPart.VALUE for rule in rules)
+        )
 
         def is_hidden(name: str, value: bytes) -> bool:
             if name in _RAW_DATA_HEADERS or (key_rules and name in _KEY_HEADERS):
@@ -82,7 +86,7 @@ class DeadLetterMasks(Masks):
             values = hidden_values()
             if values is not None and _quotes(value, values):
                 return True
-            return (masks_whole_value or is_undecodable or values is None) and not any(
+            return (masks_whole_value or lacks_value or values is None) and not any(
                 extract_traces([(name, value)])
             )
 

@@ -314,7 +314,10 @@ class Decoder:
         if not (record.headers and self.masks.rules):
             return record.headers
         return self.masks.mask_headers(
-            record.topic, record.headers, cache(partial(self._hidden_values, record))
+            record.topic,
+            record.headers,
+            cache(partial(self._hidden_values, record)),
+            is_tombstone=record.value is None,
         )
 
     def _hidden_values(self, record: Record) -> list[str] | None:

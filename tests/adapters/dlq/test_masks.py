@@ -77,6 +77,8 @@ TRACEPARENT = ("traceparent", b"00-0af7651916cd43dd8448eb211c80319c-b7ad6b716920
         (MaskRule("orders", ".id"), ORDER, set()),
         (MaskRule("orders", ".card"), b"not JSON", {"card", "path", "name", "type"}),
         (MaskRule("orders", part=RecordPart.KEY), ORDER, {"name"}),
+        (MaskRule("orders", ".card"), None, {"card", "path", "name", "type"}),
+        (MaskRule("orders", part=RecordPart.KEY), None, {"name"}),
         (MaskRule("others"), ORDER, set()),
     ],
 )
