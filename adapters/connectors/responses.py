@@ -116,6 +116,7 @@ def worker_http_error(url: str, error: HttpError, *, is_change: bool, sent_confi
     code = error.status
     body = error.body
     detail = _error_detail(body)
+    timeout_class = UnknownOutcomeError if is_change else ConnectionLostError
     match code:
         case 401:
             text = (
@@ -135,18 +136,20 @@ def worker_http_error(url: str, error: HttpError, *, is_change: bool, sent_confi
             text = f"The workers at {url} are rebalancing; try again in a few seconds."
             return RequestError(code, REBALANCING, text)
         case 500 if b"Request timed out" in body:
-            return ConnectionLostError(f"{url} timed out; its workers may be rebalancing")
+            return timeout_class(f"{url} timed out; its workers may be rebalancing.")
         case 500 if b"forward" in body:
             text = (
                 f"{url} cannot reach the leader worker, which handles this request; try again after a new leader "
                 "is elected"
             )
-            return ConnectionLostError(text + detail)
+            return timeout_class(text + detail)
         case _ if is_change and error.outcome is Outcome.UNKNOWN:
             ending = "." if sent_config else detail  # The detail may quote the config's secrets.
             return UnknownOutcomeError(f"{url} returned HTTP {code} and did not confirm the change{ending}")
         case _ if error.is_redirect:
-            return ProtocolError(f"{url} redirects to another URL (HTTP {code}); use that URL instead.")
+            text = f"{url} returned {error}."
+            # After a change, a ProtocolError would mean that the response was lost.
+            return RequestError(code, f"HTTP_{code}", text) if is_change else ProtocolError(text)
     return RequestError(code, f"HTTP_{code}", f"{url} returned HTTP {code}{error.wait_clause}{detail}")
 
 

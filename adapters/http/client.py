@@ -124,7 +124,8 @@ def _redirect_target(method: str, url: str, response: Response) -> str:
         server = f"{new_scheme}://{urlsplit(target).netloc.rpartition('@')[2]}"
         raise _redirect_error(response, f"ktui does not follow redirects to another server ({server})")
     if method != "GET":
-        raise _redirect_error(response, f"ktui does not follow redirects of a {method} request")
+        advice = ", so use the server's https:// URL" if is_upgrade else ""
+        raise _redirect_error(response, f"ktui does not follow redirects of a {method} request{advice}")
     return target
 
 

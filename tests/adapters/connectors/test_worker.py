@@ -123,7 +123,7 @@ async def test_all_connector_config_values_are_masked_while_the_plugin_definitio
         ),
         ((401, ""), AuthorizationError, "requires valid credentials"),
         ((403, {"message": "not you"}), AuthorizationError, "denied the request: not you."),
-        ((302, ""), ProtocolError, "redirects to another URL"),
+        ((302, ""), ProtocolError, "returned HTTP 302 Found"),
         ((503, "<html>"), RequestError, "returned HTTP 503."),
         ((200, "<html>"), ProtocolError, "does not look like a Connect worker"),
         ((200, {"a": {"status": {}, "info": {}}}), ProtocolError, "does not look like a Connect worker"),

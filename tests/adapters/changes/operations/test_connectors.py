@@ -159,6 +159,20 @@ async def test_connector_change_has_an_unknown_outcome_if_forwarding_to_the_lead
         await apply_change(PauseConnector)
 
 
+async def test_redirected_connector_change_is_refused(stub, apply_change):
+    stub.refuses["DELETE"] = (307, "")
+    with pytest.raises(RequestError, match="HTTP 307"):
+        await apply_change(DeleteConnector)
+
+
+@pytest.mark.parametrize("message", ["Request timed out", "Error trying to forward REST request"])
+async def test_error_response_of_a_worker_is_not_reported_as_a_lost_connection(stub, apply_change, message):
+    stub.refuses["DELETE"] = (500, {"message": message})
+    with pytest.raises(UnknownOutcomeError, match="unknown whether to-s3 was deleted") as raised:
+        await apply_change(DeleteConnector)
+    assert "connection was lost" not in str(raised.value)
+
+
 @pytest.mark.parametrize("status", [408, 502, 503, 504])
 async def test_connector_change_is_read_back_and_not_resent_after_a_gateway_error(stub, apply_change, status):
     stub.refuses["DELETE"] = (status, "<html>")
