@@ -15,7 +15,7 @@ from functools import partial
 from typing import Any, Final, NamedTuple, TypeVar
 from urllib.parse import quote
 
-from ktui.adapters.authentication.security import TlsSettings
+from ktui.adapters.authentication.security import CONNECT_HOST_CHECK, TlsSettings
 from ktui.adapters.authentication.tls import create_https_context
 from ktui.adapters.common.daemon_thread import start
 from ktui.adapters.common.errors import (
@@ -423,7 +423,12 @@ class ConnectRestClient:
         self.url = address.url
         # The worker's callers give up after the timeout, and a change must not be resent after that.
         self._server = HttpClient(
-            address, timeout_s, via, create_https_context(tls), throttle_limit_s=timeout_s / 2
+            address,
+            timeout_s,
+            via,
+            create_https_context(tls),
+            throttle_limit_s=timeout_s / 2,
+            host_check=CONNECT_HOST_CHECK,
         )
 
     def request(self, method: str, path: str, sent: Secret | None = None) -> Any:

@@ -40,11 +40,13 @@ class HttpClient:
         throttle_limit_s: float | None = None,
         max_bytes: int | None = _MAX_RESPONSE_BYTES,
         ca_advice: str = "add its CA certificate to ssl.truststore.location",
+        host_check: str | None = None,
     ) -> None:
         """Create the client. Without `via`, the environment's proxies apply, and without `tls`, the system's CAs.
 
         A request waits up to `throttle_limit_s` for the server's rate limit, by default as long as the timeout.
-        If `max_bytes` is None, the body of a successful response is not read.
+        If `max_bytes` is None, the body of a successful response is not read. `host_check` is the client
+        property that turns off the hostname check for this server, if there is one.
         """
         self.url = address.url
         self._login = address.login
@@ -57,12 +59,15 @@ class HttpClient:
         self._throttle_limit_s = timeout_s if throttle_limit_s is None else throttle_limit_s
         self._max_bytes = max_bytes
         self._ca_advice = ca_advice
+        self._host_check = host_check
 
     @cached_property
     def _transport(self) -> Transport:
         from ktui.adapters.http.transport import Transport
 
-        return Transport(self._timeout_s, self._via, self._tls, self._max_bytes, self._ca_advice)
+        return Transport(
+            self._timeout_s, self._via, self._tls, self._max_bytes, self._ca_advice, self._host_check
+        )
 
     def request(
         self,

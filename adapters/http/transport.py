@@ -60,12 +60,14 @@ class Transport:
         tls: ssl.SSLContext | None,
         max_bytes: int | None,
         ca_advice: str,
+        host_check: str | None,
     ) -> None:
         self._timeout_s = timeout_s
         self._via = via
         self._tls = tls
         self._max_bytes = max_bytes
         self._ca_advice = ca_advice
+        self._host_check = host_check
         self._pools: dict[tuple[str, str], urllib3.HTTPConnectionPool] = {}
 
     def send(self, method: str, url: str, body: bytes | None, headers: Mapping[str, str]) -> Response:
@@ -143,7 +145,7 @@ class Transport:
         cause = _underlying_error(error)
         if self._via is not None and isinstance(cause, Exception):
             cause = self._via.explain_error(Address(pool.host, pool.port or 0), cause)
-        reason = _describe(cause, self._ca_advice)
+        reason = _describe(cause, self._ca_advice, self._host_check)
         return reason if pool.proxy is None else f"{reason} (through the proxy {pool.proxy.netloc})"
 
 
@@ -196,13 +198,16 @@ def _underlying_error(error: BaseException) -> BaseException:
     return error
 
 
-def _describe(error: BaseException, ca_advice: str) -> str:
+def _describe(error: BaseException, ca_advice: str, host_check: str | None) -> str:
     """Return a short explanation of a network error."""
     match error:
+        case ssl.SSLCertVerificationError() if error.verify_code in _NAME_MISMATCHES:
+            reason = "the server's certificate is for another host; use a hostname that the certificate names"
+            return (
+                f"{reason}, or set {host_check} to an empty value to skip the check" if host_check else reason
+            )
         case ssl.SSLCertVerificationError():
-            is_misnamed = error.verify_code in _NAME_MISMATCHES
-            advice = "use a hostname that the certificate names" if is_misnamed else ca_advice
-            return f"the server's certificate is not trusted ({error.verify_message}); {advice}"
+            return f"the server's certificate is not trusted ({error.verify_message}); {ca_advice}"
         case ssl.SSLError() if error.reason in _PLAINTEXT_SERVER_ERRORS:
             return "the server does not support HTTPS; http:// may work, but sends credentials unencrypted"
         case ssl.SSLError():

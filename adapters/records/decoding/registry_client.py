@@ -19,7 +19,7 @@ from contextlib import suppress
 from typing import Any, Final, NamedTuple
 from uuid import UUID
 
-from ktui.adapters.authentication.security import TlsSettings
+from ktui.adapters.authentication.security import REGISTRY_HOST_CHECK, TlsSettings
 from ktui.adapters.authentication.tls import create_https_context
 from ktui.adapters.common.web_address import WebAddress, parse_web_addresses
 from ktui.adapters.http.client import HttpClient
@@ -141,7 +141,9 @@ class RegistryClient:
         """
         context = create_https_context(tls)
         self._servers = [
-            HttpClient(address, timeout_s, via, context, media_type=_CONTENT_TYPE)
+            HttpClient(
+                address, timeout_s, via, context, media_type=_CONTENT_TYPE, host_check=REGISTRY_HOST_CHECK
+            )
             for address in parse_registry_urls(url)
         ]
         self.url = ",".join(server.url for server in self._servers)

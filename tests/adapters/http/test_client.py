@@ -10,9 +10,12 @@ import pytest
 
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import NoResponseError
 from ktui.adapters.common.web_address import WebAddress, parse_web_address
+from ktui.adapters.connectors.worker import ConnectRestClient
 from ktui.adapters.http.client import HttpClient
 from ktui.adapters.http.errors import HttpError
+from ktui.adapters.live.advice import with_advice
 from ktui.adapters.rates.sampling.broker_counters import MetricsEndpoint
 from ktui.adapters.records.decoding.registry_client import RegistryError
 from ktui.adapters.schemas.subjects import SubjectRegistry
@@ -134,3 +137,25 @@ def test_redirect_loop_ends():
         server.errors["/a"] = (302, {"Location": "/a"}, b"")
         with pytest.raises(HttpError, match="too many redirects"):
             HttpClient(server.address, 20).request("/a")
+
+
+def test_change_that_is_redirected_to_https_suggests_that_url():
+    with serving() as server:
+        server.errors["/old"] = (308, {"Location": f"https://127.0.0.1:{server.server_port}/old"}, b"")
+        with pytest.raises(HttpError, match="use the server's https:// URL"):
+            client_with_login(server).request("/old", method="DELETE")
+
+
+def test_wrong_hostname_is_explained_once_with_the_property_of_the_service(tmp_path):
+    config = tmp_path / "client.properties"
+    config.write_text(f"ssl.truststore.location={CERTIFICATES / 'authority.pem'}")
+    tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    tls.load_cert_chain(CERTIFICATES / "elsewhere.pem")
+    with serving(tls) as server:
+        url = f"https://127.0.0.1:{server.server_port}"
+        trust = ConnectionConfig(command_config=str(config)).registry_trust(url)
+        with pytest.raises(RegistryError, match=r"another host.* schema\.registry\.ssl\.endpoint"):
+            SubjectRegistry(url, 20, None, trust).names()
+        with pytest.raises(NoResponseError, match=r"another host.* kafka\.connect\.ssl\.endpoint") as raised:
+            ConnectRestClient(parse_web_address(url, ""), 20, None, trust).request("GET", "/")
+        assert with_advice(raised.value) == str(raised.value)
