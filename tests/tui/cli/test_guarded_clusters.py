@@ -182,6 +182,25 @@ def test_profile_protects_every_cluster_that_it_has_led_to_until_it_expects_one(
     assert (is_guarded("a"), is_guarded("b")) == (False, True)
 
 
+@pytest.mark.parametrize(
+    ("settings", "found", "is_protected"),
+    [
+        ('bootstrap_servers = "b.invalid:1"', ["a"], True),
+        ('bootstrap_servers = "b.invalid:1"', ["a", "b"], False),
+        ('bootstrap_servers = "b.invalid:2"', ["a"], False),
+        ('bootstrap_servers = "b.invalid:1"\nvia = "ssh:bastion"', ["a"], False),
+    ],
+)
+def test_new_or_renamed_profile_protects_the_cluster_that_another_found_at_its_address(
+    settings, found, is_protected
+):
+    target_with("")
+    for cluster_id in found:
+        from_options("-p", "p0").remember_cluster(cluster_id)
+    config_path().write_text(f"[profiles.renamed]\n{settings}\n{PRODUCTION}")
+    assert is_guarded("a") is is_protected
+
+
 def test_edited_address_is_protected_before_the_profile_connects_to_it():
     target_with(PRODUCTION)
     from_options("-p", "p0").remember_cluster("a")
