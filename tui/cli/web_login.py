@@ -107,9 +107,10 @@ async def _offered_token(request: web.Request) -> str | None:
     """Return the token in the submitted form or in the URL, or None if there is none."""
     if request.method == "POST" and request.content_type == "application/x-www-form-urlencoded":
         try:
-            return str((await request.post()).get(_PARAMETER, ""))
+            text = str((await request.post()).get(_PARAMETER, ""))
         except (ValueError, LookupError):
             return ""
+        return text.rpartition(f"?{_PARAMETER}=")[2]  # A terminal copies the printed URL as a whole.
     return request.query.get(_PARAMETER)
 
 

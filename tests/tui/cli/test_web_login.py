@@ -156,3 +156,10 @@ async def test_printed_token_and_filters_stay_out_of_the_log_and_the_process_lis
     assert "opened the tail screen" in log
     assert "malformed HTTP" in log
     assert (token in log, "needle" in log, output.read_text().count(token)) == (False, False, 1)
+
+
+@pytest.mark.parametrize(("token", "status"), [(TOKEN, 200), (TOKEN[:-1], 401)])
+async def test_form_accepts_the_whole_printed_url(token, status):
+    async with visitor() as client:
+        page = await client.post("/groups", data={"token": f"http://127.0.0.1:8000/?token={token}"})
+        assert (page.status, page.url.path_qs) == (status, "/groups")
