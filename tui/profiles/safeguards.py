@@ -47,9 +47,7 @@ def with_guarded_profiles(
         registries -= _services(own, [own.schema_registry])
     guarded = []
     for profile in profiles.values():
-        is_locked = is_production(profile.environment) and not profile.allows_writes
-        has_safeguards = is_locked or profile.is_read_only or profile.protected_topics or profile.mask_rules
-        if profile is own or not (has_safeguards and profile.enforces_safeguards):
+        if profile is own or not has_enforced_safeguards(profile):
             continue
         shares_registry = bool(registries & _services(profile, [profile.schema_registry]))
         shares_service = shares_registry or bool(workers & _workers(profile))
@@ -67,7 +65,7 @@ def with_guarded_profiles(
                     environment=profile.environment,
                     color=profile.color,
                     is_read_only=profile.is_read_only,
-                    is_locked=is_locked,
+                    is_locked=_is_locked(profile),
                     protected_topics=profile.protected_topics,
                     mask_rules=profile.mask_rules,
                 )
@@ -76,6 +74,17 @@ def with_guarded_profiles(
         return target
     own_rules = target.own_mask_rules if target.guarded_profiles else target.mask_rules
     return with_masks(replace(target, guarded_profiles=tuple(guarded), own_mask_rules=own_rules), None)
+
+
+def has_enforced_safeguards(profile: Profile) -> bool:
+    """Return whether the profile has safeguards or masks that apply to other connections to its cluster."""
+    return profile.enforces_safeguards and bool(
+        _is_locked(profile) or profile.is_read_only or profile.protected_topics or profile.mask_rules
+    )
+
+
+def _is_locked(profile: Profile) -> bool:
+    return is_production(profile.environment) and not profile.allows_writes
 
 
 def is_at_own_address(target: ConnectionConfig, profile: Profile) -> bool:

@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import Final
 from urllib.parse import quote
 
-from ktui.adapters.common.web_address import parse_web_addresses, refusing_password
+from ktui.adapters.common.web_address import parse_web_addresses, refusal_in, refusing_password
 from ktui.tui.profiles.alert_table import NAME as ALERTS
 from ktui.tui.profiles.profile import Profile
 from ktui.tui.profiles.secret_sources import is_open_to_others
@@ -45,6 +45,20 @@ def with_url_passwords(profile: Profile, table: ConfigTable) -> Profile:
             for entry in profile.alerts
         ),
     )
+
+
+def url_refusals(profile: Profile) -> list[str]:
+    """Return the reasons why some of the profile's URLs cannot be used."""
+    urls = (
+        profile.via,
+        profile.schema_registry,
+        profile.metrics_template,
+        *profile.metrics_urls.values(),
+        *(entry.values[ALERTS] for entry in profile.alerts),
+    )
+    reasons = [refusal_in(url) for url in urls if isinstance(url, str)]
+    reasons += [worker.refusal for worker in profile.connect]
+    return list(dict.fromkeys(filter(None, reasons)))
 
 
 def _resolve_password(table: ConfigTable, setting: str, match: re.Match[str]) -> str:

@@ -201,6 +201,33 @@ def test_new_or_renamed_profile_protects_the_cluster_that_another_found_at_its_a
     assert is_guarded("a") is is_protected
 
 
+@pytest.mark.parametrize(
+    ("profile", "is_writable", "warning"),
+    [
+        (MASKED, False, 'Set expect_cluster_id = "cluster-a"'),
+        (MASKED, True, None),
+        (MASKED + ID, False, None),
+        ("", False, None),
+        ('schema_registry = "http://ann:secret@r.invalid"', True, "chmod 600"),
+        ('kafka_connect = "http://ann:${UNSET_PASSWORD}@c.invalid"', True, "UNSET_PASSWORD is not set"),
+    ],
+)
+async def test_doctor_warns_about_profile_settings_without_effect(
+    profile, is_writable, warning, monkeypatch, tmp_path
+):
+    async def diagnose(target, _):
+        target.remember_cluster("cluster-a")
+        yield diagnostics.ClusterPermissionsCheck("cluster-a", 1, None, "timed out")
+
+    monkeypatch.setattr(diagnostics, "diagnose_cluster", diagnose)
+    monkeypatch.setenv("XDG_STATE_HOME", str(tmp_path if is_writable else config_path()))
+    target_with(profile)
+    config_path().chmod(0o644)
+    lines = []
+    await _check_brokers(from_options("-p", "p0"), lines.append, retry_zookeeper=False)
+    assert [warning in line for line in lines if "warning:" in line] == ([True] if warning else [])
+
+
 def test_edited_address_is_protected_before_the_profile_connects_to_it():
     target_with(PRODUCTION)
     from_options("-p", "p0").remember_cluster("a")

@@ -177,7 +177,7 @@ async def _check_brokers(
     from ktui.adapters.client.connections.guarded_profiles import recognize
     from ktui.adapters.live.diagnostics import ClusterPermissionsCheck, diagnose_cluster
     from ktui.tui.cli.cluster.doctor_profile import mapping_lines
-    from ktui.tui.cli.cluster.doctor_text import finding_lines
+    from ktui.tui.cli.cluster.doctor_text import finding_lines, profile_warning_lines
     from ktui.tui.cli.cluster.doctor_topics import check_topics
     from ktui.tui.cli.guarded_clusters import for_health_check
 
@@ -189,6 +189,8 @@ async def _check_brokers(
         if isinstance(finding, ClusterPermissionsCheck) and finding.cluster_id is not None:
             for profile in recognize(for_health_check(target), finding.cluster_id):
                 emit(f"  {'profile':<10} {profile.notice}")
+            for line in profile_warning_lines(target, finding.cluster_id):
+                emit(line)
             has_zookeeper_failed = target.zookeeper is not None and cluster_id is None
             _report_withheld(finding.cluster_id, emit, retry=retry_zookeeper and not has_zookeeper_failed)
             if retry_zookeeper and target.zookeeper is not None:  # Otherwise, the discovery below ends it.

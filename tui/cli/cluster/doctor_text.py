@@ -21,6 +21,7 @@ from ktui.adapters.client.wrong_addresses import WRONG_ADDRESS_ADVICE
 from ktui.adapters.cluster.model import Mode
 from ktui.adapters.common.errors import AdapterError, ConnectStep
 from ktui.adapters.common.formats import counted
+from ktui.adapters.common.state_directory import default_state_directory
 from ktui.adapters.live.advice import connection_advice, controller_advice
 from ktui.adapters.live.diagnostics import (
     CONTROLLER,
@@ -33,7 +34,10 @@ from ktui.tui.cli.cluster.doctor_profile import needs_mapping
 from ktui.tui.cli.colour import colourise
 from ktui.tui.cli.log import default_log_path
 from ktui.tui.profiles.config import config_path, read_config
+from ktui.tui.profiles.remembered_clusters import clusters_of
+from ktui.tui.profiles.safeguards import has_enforced_safeguards
 from ktui.tui.profiles.topic_patterns import regex_pattern_hint
+from ktui.tui.profiles.url_passwords import url_refusals
 from ktui.tui.text.labels import MODE_LABELS, release_label
 from ktui.tui.text.sanitise import safe
 from ktui.widgets.text.cells import Tone
@@ -91,6 +95,21 @@ def guard_lines(target: ConnectionConfig) -> Iterator[str]:
         if patterns:
             yield f"  {label:<10} {', '.join(patterns)}"
         yield from (f"  {'':<10} {hint}" for hint in map(regex_pattern_hint, patterns) if hint)
+
+
+def profile_warning_lines(target: ConnectionConfig, cluster_id: str) -> Iterator[str]:
+    """Yield the settings of the connected profile that have no effect, although no command fails because of it."""
+    # Only a profile at its own address remembers its cluster.
+    if target.name is None or target.remember_cluster is None:
+        return
+    profile = read_config().profile(target.name)
+    warnings = url_refusals(profile)
+    if has_enforced_safeguards(profile) and not clusters_of(profile).is_current:
+        warnings.append(
+            f"the cluster ID cannot be saved in {default_state_directory()}, so the safeguards and masks do not "
+            f'apply at the cluster\'s other addresses. Set expect_cluster_id = "{cluster_id}" in the profile'
+        )
+    yield from (f"  {'profile':<10} warning: {safe(warning)}" for warning in warnings)
 
 
 def _package_version(name: str) -> str:
