@@ -8,6 +8,7 @@ from typing import Final
 from ktui.adapters.client.connections.blocking.guard import Registrations
 from ktui.adapters.cluster.model import Mode
 from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.concurrency import gather_pair
 from ktui.adapters.common.errors import (
     AuthorizationError,
     ConfigError,
@@ -87,7 +88,7 @@ async def read_registrations(session: ZkSession) -> Registrations:
     """Read the cluster id and the ids of the registered brokers. Raises AdapterError if ZooKeeper is not responding."""
     await _wait_until_connected(session)
     try:
-        node, ids = await session.get(CLUSTER_ID), await session.children(BROKER_IDS)
+        node, ids = await gather_pair(session.get(CLUSTER_ID), session.children(BROKER_IDS))
         cluster_id = parse_cluster_id(node.data) if node else None
     except (AuthorizationError, UnreadableNodeError):
         return Registrations(None, None)

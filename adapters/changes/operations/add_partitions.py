@@ -99,6 +99,7 @@ class AddPartitionsOperation(Operation[AddPartitions]):
 
     name = "add-partitions"
     change = AddPartitions
+    writes_to_zookeeper = True
     _confirmation = YES
     documented_changes = (
         DocumentedChange(

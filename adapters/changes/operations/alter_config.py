@@ -106,6 +106,7 @@ class AlterConfigOperation(Operation[AlterConfig]):
 
     name = "alter-config"
     change = AlterConfig
+    writes_to_zookeeper = True
     documented_changes = (
         DocumentedChange(
             "change topic configs",

@@ -20,6 +20,7 @@ from ktui.adapters.zookeeper.configs.route import (
     RouteRecord,
     RouteState,
 )
+from ktui.adapters.zookeeper.connection.attempts import parse_version
 from ktui.adapters.zookeeper.connection.ensemble import Ensemble
 from ktui.adapters.zookeeper.connection.protocol import SessionState, ZkSession
 from ktui.adapters.zookeeper.connection.srvr import SrvrQuery
@@ -137,6 +138,10 @@ class DiscoveredAccess:
         self._needs_session = False
         self._has_had_session = False
         self._is_opening = False
+        self._has_probed = asyncio.Event()
+        """Set once the first dial knows whether a server serves."""
+        self._is_first_session_owed = False
+        """Whether a request has gone ahead of the first session, which must still record that the route works."""
         self._session: ZkSession | None = None
         self._attempt: asyncio.Task[None] | None = None
         self._attempted_at = -inf
@@ -192,11 +197,14 @@ class DiscoveredAccess:
         await self.check()
         return self._session
 
-    async def check(self, *, always_waits: bool = False, precedes_read: bool = False) -> None:
+    async def check(
+        self, *, always_waits: bool = False, precedes_read: bool = False, needs_only_outage: bool = False
+    ) -> None:
         """Dial if that is due. Wait only on a route that may work, and not again after a failure.
 
         No session reveals the death of an ensemble that rejects ktui, so that one is dialled before a broker's read.
-        So is one that seems down, because an outdated result would refuse the read.
+        So is one that seems down, because an outdated result would refuse the read. On a new route, only
+        a lost quorum is evidence, so a caller that `needs_only_outage` does not wait for the session.
         """
         if self._session is not None:
             if self._session.state is SessionState.CONNECTED:
@@ -211,7 +219,10 @@ class DiscoveredAccess:
         is_due = self._expects_access or time.monotonic() - self._attempted_at >= retry_s
         if self._attempt is None or (self._attempt.done() and is_due and self._session is None):
             self._attempt = asyncio.create_task(self._dial(), name="discover ZooKeeper")
-        if self._expects_access or always_waits:
+        if needs_only_outage and self._route.state is RouteState.UNKNOWN:
+            await self._has_probed.wait()
+            self._is_first_session_owed = not self._attempt.done()
+        elif self._expects_access or always_waits:
             await shielded(self._attempt)
 
     async def discard(self, session: ZkSession) -> None:
@@ -240,7 +251,8 @@ class DiscoveredAccess:
     async def close(self) -> None:
         if self._attempt is not None:
             # If short commands abandoned their sessions, they would never record a rejection or regained access.
-            if self._expects_access or not (self._is_opening and self._route.state.lacks_access):
+            is_regaining = not self._expects_access and self._is_opening and self._route.state.lacks_access
+            if not (is_regaining or self._is_first_session_owed):
                 self._attempt.cancel()
             await asyncio.wait([self._attempt])
         if self._session is not None:
@@ -249,7 +261,10 @@ class DiscoveredAccess:
     async def _dial(self, *, is_known_up: bool = False) -> None:
         probe = partial(probe_tls_ports, was_reached=self._route.state.was_reached)
         find = probe if self._requires_tls else find_server
-        found = await find(self.ensemble, self._config, _CONNECT_S + self._allowance_s())
+        try:
+            found = await find(self.ensemble, self._config, _CONNECT_S + self._allowance_s())
+        finally:
+            self._has_probed.set()
         is_proven = self._route.state is RouteState.READABLE and self._route.is_saved
         if isinstance(found, DialFailure):
             self._record(found, is_known_up)
@@ -281,7 +296,8 @@ class DiscoveredAccess:
         from ktui.adapters.zookeeper.connection.session import KazooSession
 
         addresses = tuple(query.address for query in servers)
-        session = KazooSession(Ensemble(addresses, self.ensemble.chroot), self._config)
+        version = parse_version(servers[0].response) if len(servers) == 1 else None
+        session = KazooSession(Ensemble(addresses, self.ensemble.chroot), self._config, version=version)
         session.start()
         try:
             async with asyncio.timeout(RESPONSE_TIMEOUT_S + 2 * self._allowance_s()):
@@ -302,6 +318,7 @@ class DiscoveredAccess:
         if failure is not None and had_session:
             self._route.save_failed_session(failure)
         self.failure, self._expects_access, self._attempted_at = failure, failure is None, time.monotonic()
+        self._is_first_session_owed = False
 
 
 def _session_failure(error: Exception) -> DialFailure:

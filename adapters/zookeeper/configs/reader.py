@@ -266,7 +266,7 @@ class TopicConfigReader:
             if is_due and self.reach is Reach.READABLE:
                 await self.registered_brokers(link)  # As in `blocking_link`, the session may hang.
             if self.discovered is not None:
-                await self.discovered.check(precedes_read=True)
+                await self.discovered.check(precedes_read=True, needs_only_outage=not policy.is_restricted)
             self._checked_at = time.monotonic()
 
     async def _on_read_by_broker(self, link: Link) -> None:

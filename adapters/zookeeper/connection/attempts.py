@@ -166,13 +166,19 @@ def server_version(
     response, deadline = b"", time.monotonic() + CONNECT_TIMEOUT_S
     with contextlib.suppress(OSError), dial(sockaddr, name, tls, via) as sock:
         sock.sendall(b"srvr")
-        while (match := _VERSION.search(response)) is None and time.monotonic() < deadline:
+        while (version := parse_version(response)) is None and time.monotonic() < deadline:
             chunk = sock.recv(4096)
             if not chunk:
                 return None
             response += chunk
-        return (int(match[1]), int(match[2])) if match else None
+        return version
     return None
+
+
+def parse_version(srvr_response: bytes) -> tuple[int, int] | None:
+    """Return the major and minor version in a response to `srvr`, or None if it has none."""
+    match = _VERSION.search(srvr_response)
+    return (int(match[1]), int(match[2])) if match else None
 
 
 def _dial_error_kind(error: Exception) -> FailureKind:

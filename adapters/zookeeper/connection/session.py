@@ -232,9 +232,15 @@ class KazooSession(ZNodeReader):
         config: ZkConfig = NO_ZK_CONFIG,
         on_state: Callable[[SessionState], None] = lambda state: None,
         on_change: Callable[[str], None] = lambda path: None,
+        *,
+        version: tuple[int, int] | None = None,
     ) -> None:
-        """Create the session without connecting. Raises ConfigError if the TLS files cannot be used."""
+        """Create the session without connecting. Raises ConfigError if the TLS files cannot be used.
+
+        `version` is the one that the only server has just reported, so that the first connection need not ask.
+        """
         super().__init__(ensemble)
+        self._first_version = version
         self._config = config
         self._on_state = on_state
         self._loop = asyncio.get_running_loop()
@@ -362,7 +368,10 @@ class KazooSession(ZNodeReader):
         peer = self._attempts.peer
         if peer is None or self._was_unsupported:
             return False
-        version = await daemon_thread.start(self._attempts.fetch_peer_version, "zookeeper srvr")
+        version = self._first_version or await daemon_thread.start(
+            self._attempts.fetch_peer_version, "zookeeper srvr"
+        )
+        self._first_version = None
         if isinstance(version, tuple):
             return version >= MULTI_READ_SINCE
         (_, port), name = peer

@@ -71,6 +71,32 @@ async def test_change_is_sent_where_the_ensemble_was_never_reached(lab, fault, m
     assert [await changes(lab), await changes(lab)] == [True, True]
 
 
+async def test_first_change_goes_ahead_of_the_session_that_makes_a_later_outage_evident(lab, monkeypatch):
+    is_released, serve = asyncio.Event(), lab.zookeeper._session
+
+    async def held(*arguments):
+        await is_released.wait()
+        await serve(*arguments)
+
+    monkeypatch.setattr(lab.zookeeper, "_session", held)
+    monkeypatch.setattr(lab.zookeeper, "_srvr", srvr := Mock(wraps=lab.zookeeper._srvr))
+    async with lab.process(Role.COMMAND) as lookup:
+        try:
+            assert await is_sent(lab, lookup, ApiKey.CREATE_TOPICS)
+        finally:
+            is_released.set()
+    assert srvr.call_count == 1
+    inject("refused", lab, monkeypatch)
+    assert not await changes(lab)
+
+
+async def test_first_change_does_not_take_a_foreign_ensemble_for_its_own(lab, monkeypatch):
+    inject("other cluster", lab, monkeypatch)
+    assert await changes(lab)
+    inject("refused", lab, monkeypatch)
+    assert await changes(lab)
+
+
 async def test_lost_quorum_stays_evidence_when_the_last_server_stops_and_despite_a_retry(lab, monkeypatch):
     inject("no quorum", lab, monkeypatch)
     assert "no longer assumes" not in await lab.doctor(retry=True)
