@@ -101,10 +101,13 @@ def _expiry_warning(transition: Transition) -> str | None:
     new = settings_of(transition.new)
     if settings_of(transition.old).has_retention is not False or not new.has_retention:
         return None
-    if new.retention_ms is None or new.retention_ms < 0:
+    if new.retention_ms is not None and new.retention_ms >= 0:
+        limit = f"they are {format_exact_duration(new.retention_ms)} old"
+    elif new.retention_bytes is not None and new.retention_bytes >= 0:
+        limit = f"their partition exceeds {new.retention_bytes:,} bytes"
+    else:
         return None
-    age = format_exact_duration(new.retention_ms)
-    return f"Records will be permanently deleted once they are {age} old, even the latest one of a key."
+    return f"Records will be permanently deleted once {limit}, even the latest one of a key."
 
 
 def _inheritor_warnings(
@@ -131,6 +134,8 @@ def _inherited_risks(state: ConfigState, effect: TopicEffect, is_strict: bool | 
             one.removes_records for one in config_warnings(shared, transition.changed)
         ):
             yield "Not checked on a broker that is down, where this may delete records."
+        if warning := _expiry_warning(transition):
+            yield warning
         for risk in _unmeasured(config_warnings(transition.old, transition.changed)):
             yield risk.text
             if risk.removes_records:

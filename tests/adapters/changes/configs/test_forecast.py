@@ -114,6 +114,26 @@ async def test_young_keys_that_start_to_expire_get_a_warning_but_no_harm(
     assert ("deleted once they are 7d old" in str(plan.warnings)) is is_warned
 
 
+async def test_young_keys_that_only_a_size_limit_will_expire_get_a_warning(cluster, executor):
+    cluster.configs["orders"] = {
+        "cleanup.policy": "compact",
+        "retention.ms": "-1",
+        "retention.bytes": "1000000",
+    }
+    plan = await executor.plan(AlterConfig(ORDERS, {"cleanup.policy": "delete"}))
+    assert plan.harms == ()
+    assert "deleted once their partition exceeds 1,000,000 bytes" in str(plan.warnings)
+
+
+async def test_young_keys_that_a_broker_default_starts_to_expire_get_a_warning(cluster, executor):
+    fill(cluster, "orders", 0)
+    for configs in cluster.static.values():
+        configs["log.cleanup.policy"] = "compact"
+    plan = await executor.plan(AlterConfig(ALL, {"log.cleanup.policy": "delete"}))
+    assert plan.harms == ()
+    assert "orders: Records will be permanently deleted once they are 7d old" in str(plan.warnings)
+
+
 async def test_retention_is_lowered_only_with_the_topic_name(cluster, executor):
     plan = await executor.plan(AlterConfig(ORDERS, {"retention.ms": days(1)}))
     with pytest.raises(GuardError):
