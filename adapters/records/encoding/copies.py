@@ -66,8 +66,13 @@ def undecidable(part: RecordPart) -> ValueError:
     )
 
 
-def _never_decoded(part: RecordPart, data: bytes | None) -> ValueError:
+def _never_decoded(decoded: Mapping[str, Any], part: RecordPart, data: bytes | None) -> ValueError:
     """Build the error for a decoded copy that nothing else in the line describes, as when jq creates one."""
+    if (problem := decoded.get(f"{part}_not_decoded")) is not None:
+        return ValueError(
+            f'the edit added "decoded.{part}" to a {part} that could not be decoded ({problem}). To copy such '
+            f"records unchanged, use `if .decoded.{part} then EDIT else . end`"
+        )
     advice = (
         f"Skip null {part}s in the edit: `if .{part} then EDIT else . end`"
         if data is None
@@ -93,7 +98,7 @@ def resolve_without_schema(document: Mapping[str, Any], part: RecordPart, data: 
     name = decoded.get(f"{part}_format")
     if digest is None:
         if not _may_agree(document, part, data):
-            raise undecidable(part) if name is not None else _never_decoded(part, data)
+            raise undecidable(part) if name is not None else _never_decoded(decoded, part, data)
         return data
     assert data is not None
     if name is None:
@@ -102,6 +107,11 @@ def resolve_without_schema(document: Mapping[str, Any], part: RecordPart, data: 
             "--schema-registry, or a schema file for the topic to the profile"
         )
     return _patch_format(data, str(name), decoded[part], digest, part)
+
+
+def format_readings(data: bytes, name: str) -> Iterator[object]:
+    """Yield the JSON that `ktui tail` may have exported for data in a format."""
+    return (each.content for each in _read_format(data, name))
 
 
 def _read_format(data: bytes, name: str) -> Iterator[EditableFormat]:
@@ -145,7 +155,7 @@ def _may_agree(document: Mapping[str, Any], part: RecordPart, data: bytes | None
     if data is None:
         return False
     if name is not None:
-        readings = (each.content for each in _read_format(data, str(name)))
+        readings = format_readings(data, str(name))
         return any(restore_unchanged(decoded[part], original) is original for original in readings)
     # What remains is JSON with a schema, an internal record, or a copy that an edit with jq has created.
     try:

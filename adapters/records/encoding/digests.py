@@ -96,9 +96,14 @@ def has_same_content(digest: str, content: object) -> bool:
     return digest.split("-")[1 : 1 + len(checksums)] == checksums
 
 
+def has_precise_numbers(digest: str) -> bool:
+    """Return whether the JSON had numbers that a float cannot hold."""
+    return digest.count("-") > 1
+
+
 def was_rounded(digest: str, content: object) -> bool:
     """Return whether the JSON had numbers that a float cannot hold, and now has floats in their place."""
-    return digest.count("-") > 1 and len(_content_checksums(content)) == 1 and _has_long_number(content)
+    return has_precise_numbers(digest) and len(_content_checksums(content)) == 1 and _has_long_number(content)
 
 
 def _has_long_number(content: object) -> bool:

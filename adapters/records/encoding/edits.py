@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 import sys
 from collections import Counter, defaultdict
-from collections.abc import Hashable, Iterator, Sequence
+from collections.abc import Hashable, Iterable, Iterator, Sequence
 from decimal import Decimal, InvalidOperation
 from math import copysign
 from operator import is_
@@ -13,6 +13,8 @@ from typing import Final
 
 _LONG_NUMBER: Final = re.compile(r"-?(?=[0-9.]{16}|.*[eE])[0-9]+(?:\.[0-9]+)?(?:[eE][+-]?[0-9]{1,3})?")
 """Leaves out short numbers such as 1, which an edit can share with a rounded number by chance."""
+_NUMBER_IN_TEXT: Final = re.compile(r"[0-9]+(?:\.[0-9]+)?(?:[eE][+-][0-9]{1,3})?")
+_ROUNDED: Final = "the pipeline rounded a large number that the edit moves or copies. Use jq 1.7 or later"
 
 
 def restore_unchanged(given: object, original: object) -> object:
@@ -58,9 +60,20 @@ def check_moved_numbers(given: object, edited: object, original: object) -> None
         return
     added = Counter(_long_numbers(edited, with_text=True)) - Counter(_long_numbers(original, with_text=True))
     if rounded & added.keys():
-        raise ValueError(
-            "the pipeline rounded a large number that the edit moves or copies. Use jq 1.7 or later"
-        )
+        raise ValueError(_ROUNDED)
+
+
+def check_copied_numbers(texts: list[str], given: object, originals: Iterable[object]) -> None:
+    """Raise ValueError if a text outside a value has one of the value's numbers as its tool has rounded it.
+
+    `originals` yields the exact value, and is consumed only if the texts share a number with `given`.
+    """
+    if not texts or any(_rounded_numbers(given)):
+        return
+    shared = set(_long_numbers(texts, with_text=True)) & set(_long_numbers(given, with_text=False))
+    for original in originals if shared else ():
+        if (shared - set(_long_numbers(original, with_text=True))) & set(_rounded_numbers(original)):
+            raise ValueError(f"invalid key or header: {_ROUNDED}")
 
 
 def _rounded_numbers(content: object) -> Iterator[Decimal]:
@@ -71,13 +84,13 @@ def _rounded_numbers(content: object) -> Iterator[Decimal]:
 
 
 def _long_numbers(content: object, *, with_text: bool) -> Iterator[Decimal]:
+    """Yield the long numbers without their signs, which text does not tell from hyphens."""
     if isinstance(content, dict | list):
         for inner in content.values() if isinstance(content, dict) else content:
             yield from _long_numbers(inner, with_text=with_text)
     elif isinstance(content, int | float) or (with_text and isinstance(content, str)):
-        text = content if isinstance(content, str) else repr(content)
-        if _LONG_NUMBER.fullmatch(text):
-            yield Decimal(text)
+        texts = _NUMBER_IN_TEXT.findall(content) if isinstance(content, str) else [repr(content)]
+        yield from (Decimal(text).copy_abs() for text in texts if _LONG_NUMBER.fullmatch(text))
 
 
 def round_number(text: str) -> float:

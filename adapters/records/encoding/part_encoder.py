@@ -228,6 +228,12 @@ class PartEncoder:
         except ValueError:
             return False
 
+    def exact_contents(
+        self, data: bytes, decoded: Mapping[str, Any], part: RecordPart, headers: Headers
+    ) -> Iterator[object]:
+        """Yield the JSON of unedited bytes, if this schema can read them."""
+        return (content for _, content in self._original_readings(data, decoded, part, headers))
+
     def _original_readings(
         self, data: bytes, decoded: Mapping[str, Any], part: RecordPart, headers: Headers
     ) -> Iterator[tuple[bytes, object]]:

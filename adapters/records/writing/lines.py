@@ -13,7 +13,15 @@ from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.exact_json import DuplicateFieldError, describe_json_error, parse_json
 from ktui.adapters.common.text_files import UTF_8_BOM, is_utf_16
-from ktui.adapters.records.encoding.copies import decoded_section, resolve_without_schema
+from ktui.adapters.records.encoding.copies import (
+    decoded_section,
+    digest_of,
+    format_readings,
+    resolve_without_schema,
+)
+from ktui.adapters.records.encoding.digests import has_precise_numbers, has_same_bytes
+from ktui.adapters.records.encoding.edits import check_copied_numbers
+from ktui.adapters.records.encoding.encoder import bytes_from_json
 from ktui.adapters.records.writing.new_records import Header, NewRecord
 from ktui.frozen import frozen
 
@@ -192,6 +200,8 @@ class JsonLineParser:
         encoders = None if self.encoders is None else self.encoders.for_line(document, line_headers)
         value = _encode_part(document, RecordPart.VALUE, encoders, line_headers)
         key = self._encode_key(document, encoders, line_headers)
+        if "decoded" in document:
+            _check_copied_numbers(document, key if self.key is None else None, encoders, line_headers)
         headers = (*line_headers, *self.headers)
         if encoders is not None:
             headers = encoders.with_schema_headers(headers, key, value)
@@ -267,6 +277,33 @@ def _encode_part(
     except RecursionError:
         raise ValueError(f"the {part} is nested too deeply") from None
     return data
+
+
+def _check_copied_numbers(
+    document: Mapping[str, Any],
+    key: bytes | None,
+    encoders: TopicEncoders | None,
+    headers: tuple[Header, ...],
+) -> None:
+    """Raise ValueError if an edit has copied a rounded number from the value to the key or a header."""
+    decoded = decoded_section(document)
+    if has_precise_numbers(digest_of(decoded, RecordPart.VALUE) or ""):
+        texts = [each.decode("latin-1") for each in (key, *(value for _, value in headers)) if each]
+        check_copied_numbers(texts, decoded.get("value"), _exact_values(document, encoders, headers))
+
+
+def _exact_values(
+    document: Mapping[str, Any], encoders: TopicEncoders | None, headers: tuple[Header, ...]
+) -> Iterator[object]:
+    """Yield the JSON of a line's value as it was exported, if its bytes are unedited and ktui can decode them."""
+    decoded = decoded_section(document)
+    data = bytes_from_json(document["value"])
+    if data is None or not has_same_bytes(digest_of(decoded, RecordPart.VALUE) or "", data):
+        return
+    if (name := decoded.get("value_format")) is not None:
+        yield from format_readings(data, str(name))
+    elif encoders is not None and (encoder := encoders.for_part(RecordPart.VALUE)) is not None:
+        yield from encoder.exact_contents(data, decoded, RecordPart.VALUE, headers)
 
 
 LineParser = TextLineParser | JsonLineParser

@@ -405,8 +405,9 @@ LARGE_ID = 1234567890123456789
         lambda order: {"order_id": order["id"]},
         lambda order: order | {"parent": [order["id"]]},
         lambda order: order | {"id": repr(order["id"])},
+        lambda order: order | {"name": f"order-{order['id']}"},
     ],
-    ids=["rename", "copy", "quote"],
+    ids=["rename", "copy", "quote", "interpolate"],
 )
 def test_edit_that_moves_a_large_number_is_refused_only_if_it_was_rounded(edit: Callable[[Any], Any]) -> None:
     decoder = Decoder(formats=RecordFormats(value=DataFormat("json")))
@@ -434,6 +435,36 @@ def test_new_number_is_not_mistaken_for_a_rounded_one(
     line = parse(record_line(record(value=f'{{"a":{stored}}}'.encode()), decoder))
     line["decoded"]["value"]["b"] = new
     assert produce(line).value == f'{{"a":{stored},"b":{new}}}'.encode()
+
+
+@pytest.mark.parametrize("has_schema", [False, True])
+async def test_rounded_number_is_not_copied_to_the_key_or_a_header(files: Files, has_schema: bool) -> None:
+    schema, value = {"type": "object"}, b'{"id":%d,"micros":1799149603228001}' % LARGE_ID
+    if has_schema:
+        text = json.dumps(await files.export(schema, value))
+    else:
+        text = record_line(record(value=value), Decoder(formats=RecordFormats(value=DataFormat("json"))))
+
+    def write(line: Any) -> bytes | None:
+        return files.produce(schema, line) if has_schema else produce(line).value
+
+    line = like_jq(text)
+    for key in (str(LARGE_ID), "1799149603228001"):
+        assert write(line | {"key": key}) == value
+    rounded = "1234567890123456800"
+    assert write(json.loads(text) | {"key": rounded}) == value
+    for edit in ({"key": rounded}, {"headers": [["source", f"order-{rounded}"]]}):
+        with pytest.raises(ConfigError, match="invalid key or header: the pipeline rounded"):
+            write(line | edit)
+
+
+def test_edit_of_a_value_that_its_format_could_not_decode_says_how_to_skip_it() -> None:
+    line = json.loads(
+        record_line(record(value=b"{oops"), Decoder(formats=RecordFormats(value=DataFormat("json"))))
+    )
+    line["decoded"]["value"] = {"state": "PAID"}
+    with pytest.raises(ConfigError, match=r"could not be decoded .*`if \.decoded\.value then"):
+        produce(line)
 
 
 async def test_rounded_number_is_not_copied_to_another_field_of_a_schema(files: Files) -> None:
