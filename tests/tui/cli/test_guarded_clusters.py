@@ -215,8 +215,7 @@ def test_new_or_renamed_profile_protects_the_cluster_that_another_found_at_its_a
 async def test_doctor_warns_about_profile_settings_without_effect(
     profile, is_writable, warning, monkeypatch, tmp_path
 ):
-    async def diagnose(target, _):
-        target.remember_cluster("cluster-a")
+    async def diagnose(*_):
         yield diagnostics.ClusterPermissionsCheck("cluster-a", 1, None, "timed out")
 
     monkeypatch.setattr(diagnostics, "diagnose_cluster", diagnose)

@@ -189,6 +189,8 @@ async def _check_brokers(
         if isinstance(finding, ClusterPermissionsCheck) and finding.cluster_id is not None:
             for profile in recognize(for_health_check(target), finding.cluster_id):
                 emit(f"  {'profile':<10} {profile.notice}")
+            if target.remember_cluster is not None and target.expect_cluster_id is None:
+                target.remember_cluster(finding.cluster_id)  # The checks bypass the pool that would do it.
             for line in profile_warning_lines(target, finding.cluster_id):
                 emit(line)
             has_zookeeper_failed = target.zookeeper is not None and cluster_id is None
