@@ -97,7 +97,7 @@ def test_a_topic_that_was_once_compacted_is_read_completely_and_deleted_only_on_
     fill(real, topic, "abaacaa")
     fill(real, topic, "z")
     wait_until(lambda: len(contents(real, topic)[0]) == 40, 3 * SERVER_PATIENCE_S, "compaction")
-    real.done("config", "set", "--topic", topic, "cleanup.policy=delete")
+    real.done("config", "set", "--topic", topic, "cleanup.policy=delete", "--confirm", topic)
     offsets, summary = tail(real, topic, "--from", "+25")
     assert offsets == [*range(40, 50), *range(60, 80)]
     assert (summary["complete"], summary["offsets"]["compacted"]) == (True, 25)
