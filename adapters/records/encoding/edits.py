@@ -66,13 +66,13 @@ def check_moved_numbers(given: object, edited: object, original: object) -> None
 def check_copied_numbers(texts: list[str], given: object, originals: Iterable[object]) -> None:
     """Raise ValueError if a text outside a value has one of the value's numbers as its tool has rounded it.
 
-    `originals` yields the exact value, and is consumed only if the texts share a number with `given`.
+    `originals` yields the exact value, and is consumed only if the texts have a long number.
     """
     if not texts or any(_rounded_numbers(given)):
         return
-    shared = set(_long_numbers(texts, with_text=True)) & set(_long_numbers(given, with_text=False))
-    for original in originals if shared else ():
-        if (shared - set(_long_numbers(original, with_text=True))) & set(_rounded_numbers(original)):
+    numbers = set(_long_numbers(texts, with_text=True))
+    for original in originals if numbers else ():
+        if (numbers - set(_long_numbers(original, with_text=True))) & set(_rounded_numbers(original)):
             raise ValueError(f"invalid key or header: {_ROUNDED}")
 
 

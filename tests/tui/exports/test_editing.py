@@ -456,6 +456,10 @@ async def test_rounded_number_is_not_copied_to_the_key_or_a_header(files: Files,
     for edit in ({"key": rounded}, {"headers": [["source", f"order-{rounded}"]]}):
         with pytest.raises(ConfigError, match="invalid key or header: the pipeline rounded"):
             write(line | edit)
+    del line["decoded"]["value"]["id"]
+    assert write(line | {"key": str(LARGE_ID)}) == b'{"micros":1799149603228001}'
+    with pytest.raises(ConfigError, match="invalid key or header: the pipeline rounded"):
+        write(line | {"key": rounded})
 
 
 def test_edit_of_a_value_that_its_format_could_not_decode_says_how_to_skip_it() -> None:
