@@ -18,6 +18,7 @@ from ktui.tui.profiles.profile import Profile
 from ktui.tui.profiles.remembered_clusters import clusters_of
 
 _LOCALHOST: Final = ("localhost", "127.0.0.1", "::1")
+_DEFAULT_WEB_PORTS: Final = (80, 443)
 
 
 class _Endpoint(NamedTuple):
@@ -127,5 +128,6 @@ def _services(cluster: Profile | ConnectionConfig, texts: Iterable[str | None]) 
             for url in (urlsplit(address.url) for address in parse_web_addresses([text], "invalid URL")):
                 host = url.hostname or ""
                 is_tunneled = bool(cluster.via) and is_loopback(host)
-                found.add(_Endpoint(_canonical(host), url.port or 0, url.path, is_tunneled))
+                port = 0 if url.port is None or url.port in _DEFAULT_WEB_PORTS else url.port
+                found.add(_Endpoint(_canonical(host), port, url.path, is_tunneled))
     return found

@@ -276,6 +276,20 @@ def test_registry_of_a_profile_is_guarded_without_a_cluster_address(url, is_lock
 
 
 @pytest.mark.parametrize(
+    ("written", "typed", "is_locked"),
+    [
+        ("https://r.invalid:443", "https://r.invalid", True),
+        ("http://r.invalid", "http://r.invalid:80", True),
+        ("http://r.invalid", "https://r.invalid", True),
+        ("https://r.invalid", "https://r.invalid:8081", False),
+    ],
+)
+def test_registry_is_recognized_with_or_without_its_default_port(written, typed, is_locked):
+    target_with(f'{PRODUCTION}schema_registry = "{written}"')
+    assert with_safeguards(with_known_profiles(ConnectionConfig(), typed), None).is_locked is is_locked
+
+
+@pytest.mark.parametrize(
     ("words", "others", "is_refused"),
     [
         ((), "", True),
