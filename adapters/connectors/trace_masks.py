@@ -26,9 +26,9 @@ def with_masked_traces(connector: Connector, rules: Sequence[MaskRule]) -> Conne
     if not has_trace or not any(_may_use(connector, rule.topic) for rule in rules):
         return connector
     tasks = tuple(
-        replace(task, trace=task.trace and _without_messages(task.trace)) for task in connector.tasks
+        replace(task, trace=task.trace and without_messages(task.trace)) for task in connector.tasks
     )
-    return replace(connector, tasks=tasks, trace=connector.trace and _without_messages(connector.trace))
+    return replace(connector, tasks=tasks, trace=connector.trace and without_messages(connector.trace))
 
 
 def _may_use(connector: Connector, masked: str) -> bool:
@@ -43,7 +43,8 @@ def _may_use(connector: Connector, masked: str) -> bool:
 
 
 @lru_cache(maxsize=256)  # Tasks usually fail with the same long trace.
-def _without_messages(trace: str) -> str:
+def without_messages(trace: str) -> str:
+    """Return a stack trace with its exceptions' messages masked."""
     return "\n".join(_safe_lines(trace)) or MASK
 
 

@@ -221,7 +221,9 @@ class LiveCluster(Generic[Maker]):
         from ktui.adapters.mirror.poller import FlowPoller
 
         client = KafkaClient(self.pool, timeout_s=self.target.timeout_s)
-        poller = FlowPoller(client, self.pictures.snapshot, lambda: self.groups.view)
+        poller = FlowPoller(
+            client, self.pictures.snapshot, lambda: self.groups.view, lambda: bool(self.target.mask_rules)
+        )
         await poller.run(self.pictures.take_flows)
 
     async def _state_times(self, connectors: Sequence[Connector]) -> Mapping[InstanceId, float] | None:

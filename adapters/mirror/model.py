@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from enum import StrEnum
 
 from ktui.adapters.records.decoding.mirror_records import FailedTask
@@ -108,3 +109,15 @@ class MirrorReport:
 
     flows: tuple[Flow, ...]
     not_checked: tuple[str, ...]
+
+    def masked(self) -> MirrorReport:
+        """Return the report for clusters with masks."""
+        flows = (replace(flow, failures=masked_failures(flow.failures)) for flow in self.flows)
+        return replace(self, flows=tuple(flows))
+
+
+def masked_failures(failures: tuple[FailedTask, ...]) -> tuple[FailedTask, ...]:
+    """Hide the exceptions' messages, which can quote a record of any topic that the task copies."""
+    from ktui.adapters.connectors.trace_masks import without_messages
+
+    return tuple(failure._replace(error=without_messages(failure.error)) for failure in failures)

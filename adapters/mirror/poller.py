@@ -21,6 +21,7 @@ from ktui.adapters.mirror.checkpoints import read_checkpointed
 from ktui.adapters.mirror.followers import LatestRecords, LogFollower, read_failures
 from ktui.adapters.mirror.heartbeats import follow_heartbeats, newest_heartbeat
 from ktui.adapters.mirror.incoming import NO_FLOWS, FlowHeartbeat, IncomingFlows
+from ktui.adapters.mirror.model import masked_failures
 from ktui.adapters.mirror.standby import CheckpointedGroups, GroupActivity, as_standby, lacks_consumers
 from ktui.adapters.records.decoding.mirror_records import FailedTask
 
@@ -42,7 +43,9 @@ class FlowPoller:
         client: KafkaClient,
         snapshot: Callable[[], ClusterSnapshot],
         groups: Callable[[], GroupsSnapshot],
+        has_masks: Callable[[], bool] = lambda: False,
     ) -> None:
+        self._has_masks = has_masks
         self._client, self._snapshot, self._groups = client, snapshot, groups
         self._view = NO_FLOWS
         self._topics: TopicMap | None = None
@@ -105,7 +108,7 @@ class FlowPoller:
                 self._view.failures.get(alias) if is_recent and error.kind is not FailureKind.DENIED else None
             )
         self._tasks_read_at[alias] = time.monotonic()
-        return failures
+        return masked_failures(failures) if self._has_masks() else failures
 
     async def _read_checkpoints(self) -> CheckpointedGroups:
         known, details = self._view.checkpointed, self._groups().details

@@ -17,7 +17,7 @@ from ktui.adapters.mirror.incoming import NO_FLOWS
 from ktui.adapters.mirror.logs import CompactedLog, LogEntry
 from ktui.adapters.mirror.poller import FlowPoller
 from ktui.adapters.mirror.standby import Checkpointed, StandbyMarker, as_standby
-from ktui.adapters.records.decoding.mirror_records import Checkpoint
+from ktui.adapters.records.decoding.mirror_records import Checkpoint, FailedTask
 from ktui.tui.cells.lag_cells import is_behind, status_cell
 from tests.tui.builders import NOW, kraft, small, topic
 
@@ -118,3 +118,15 @@ async def test_live_group_stops_being_a_standby_once_newer_checkpoints_do_not_ex
     assert await poll() is None
     translated = 8
     assert await poll() == "eu"
+
+
+@pytest.mark.parametrize(("has_masks", "message"), [(False, "card 4111"), (True, "***")])
+async def test_masks_hide_the_message_in_the_problem_of_a_failed_task(has_masks, message, monkeypatch):
+    async def read_failures(*_: object) -> tuple[FailedTask, ...]:
+        return (FailedTask("c", 0, "org.example.DataException: card 4111"),)
+
+    monkeypatch.setattr("ktui.adapters.mirror.poller.read_failures", read_failures)
+    snapshot = kraft([topic("mm2-status.eu.internal"), topic("eu.checkpoints.internal")])
+    poller = FlowPoller(None, lambda: snapshot, GroupsSnapshot, lambda: has_masks)
+    (problem,) = (await poller._poll(snapshot.topics)).problems()
+    assert problem.reason == f"task 0 of c failed: DataException: {message}"

@@ -17,7 +17,12 @@ from ktui.adapters.common.errors import AdapterError, ConfigError, NoResponseErr
 from ktui.adapters.mirror.check import MirrorCheck
 from ktui.adapters.mirror.incoming import FlowHeartbeat, IncomingFlows
 from ktui.adapters.mirror.model import MirrorReport
+from ktui.adapters.records.decoding.mirror_records import FailedTask
 from ktui.adapters.topic_diff.side import Side
+from ktui.tui.cli.mirror import status
+from ktui.tui.cli.two_clusters import NamedCluster
+from ktui.tui.profiles.config import config_path, read_config
+from ktui.tui.profiles.connection import profile_connection_config
 from ktui.tui.views.mirror import monitor
 from ktui.tui.views.mirror.view import PERIOD_S
 from tests.adapters.recordings.derived.recorded_cluster import RecordedCluster
@@ -163,3 +168,27 @@ async def test_replay_lists_a_mirroring_problem_but_refuses_to_open_the_mirror_s
         await ui.until(lambda: "mirroring from eu" in ui.text)
         await ui.press("enter")
         await ui.until(lambda: "Not available in a replay." in ui.text)
+
+
+@pytest.mark.parametrize("is_source_down", [False, True])
+@pytest.mark.parametrize(("masks", "message"), [("", "card 4111"), ("masks = { orders = true }", "***")])
+async def test_masks_of_the_source_hide_a_failed_task_message_on_the_screen_and_in_the_command(
+    peer: Peer, masks: str, message: str, is_source_down: bool, monkeypatch, capsys
+) -> None:
+    async def run(*_: object) -> MirrorReport:
+        failure = FailedTask("c", 0, "org.example.DataException: card 4111")
+        return MirrorReport((replace(MIRROR_REPORT.flows[0], failures=(failure,)),), ())
+
+    async def open_target(*_: object) -> Side:
+        return Side("standby", CLUSTER.pool, small(), 1.0)
+
+    config_path().write_text(config_path().read_text() + masks)
+    peer.error = NoResponseError("no response") if is_source_down else None
+    monkeypatch.setattr(MirrorCheck, "run", run)
+    monkeypatch.setattr(status, "open_side", peer.open)
+    monkeypatch.setattr(status, "open_named", open_target)
+    report = (await monitor.MirrorMonitor("prod", may_connect=True).check(CLUSTER)).report
+    assert report.flows[0].failures[0].error == f"org.example.DataException: {message}"
+    source = NamedCluster("prod", profile_connection_config(read_config().profile("prod")))
+    await status.show_status(source, NamedCluster("standby", CLUSTER.target), as_json=False)
+    assert f"failed: DataException: {message}." in capsys.readouterr().out

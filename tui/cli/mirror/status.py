@@ -7,6 +7,7 @@ from contextlib import AsyncExitStack
 from dataclasses import replace
 from typing import Any
 
+from ktui.adapters.client.connections.guarded_profiles import with_masks
 from ktui.adapters.common.concurrency import gather_pair
 from ktui.adapters.common.errors import AdapterError, WrongClusterError
 from ktui.adapters.live.sides import open_side
@@ -15,6 +16,7 @@ from ktui.adapters.mirror.model import Flow, MirroredTopic, MirrorReport, Readin
 from ktui.adapters.topic_diff.side import Side
 from ktui.tui.cli.colour import colourise, supports_colour
 from ktui.tui.cli.exits import ExitCode, print_error
+from ktui.tui.cli.guarded_clusters import for_health_check
 from ktui.tui.cli.printing import print_json, print_text
 from ktui.tui.cli.text_table import table_lines
 from ktui.tui.cli.two_clusters import NamedCluster, open_named
@@ -28,6 +30,10 @@ async def show_status(source: NamedCluster | None, target: NamedCluster, *, as_j
         (first, outages), second = await gather_pair(_open_source(stack, source), open_named(stack, target))
         report = await MirrorCheck().run(first, second)
     report = replace(report, not_checked=(*outages, *report.not_checked))
+    if any(flow.failures for flow in report.flows) and (
+        _has_masks(source, first) or _has_masks(target, second)
+    ):
+        report = report.masked()
     if as_json:
         print_json(status_document(report))
     else:
@@ -40,6 +46,11 @@ async def show_status(source: NamedCluster | None, target: NamedCluster, *, as_j
     if any(flow.has_failed for flow in report.flows):
         return ExitCode.UNHEALTHY
     return ExitCode.DONE if report.flows and not report.not_checked else ExitCode.NO_CONNECTION
+
+
+def _has_masks(cluster: NamedCluster | None, side: Side | None) -> bool:
+    cluster_id = None if side is None else side.snapshot.cluster_id
+    return cluster is not None and bool(with_masks(for_health_check(cluster.config), cluster_id).mask_rules)
 
 
 async def _open_source(stack: AsyncExitStack, source: NamedCluster | None) -> tuple[Side | None, list[str]]:

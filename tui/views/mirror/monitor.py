@@ -53,6 +53,11 @@ class MirrorMonitor:
         if self.requested is not None and not self._may_connect:
             raise ConfigError("this console cannot connect to other clusters")
         config = await asyncio.to_thread(read_config) if self._may_connect else Config()
+        name, report = await self._check(config, own)
+        has_masks = target.mask_rules or (name is not None and config.profiles[name].mask_rules)
+        return PeerReport(name, report.masked() if has_masks else report)
+
+    async def _check(self, config: Config, own: Side) -> PeerReport:
         name = self.requested or guess_peer(config, own)
         if name is None:
             return PeerReport(None, await self._checks[None, True].run(None, own))
