@@ -139,7 +139,7 @@ def test_broker_that_is_still_catching_up_is_reported_as_the_cause_of_under_repl
         watcher.wait("a broker is killed", "amber broker-missing:3", slowed)
         fill(watcher, *topics)
         real.cluster.inject_fault(FaultAction.RESTART, "broker-3")
-        real.done("config", "set", "--topic", "refusing", "min.insync.replicas=3")
+        real.done("config", "set", "--topic", "refusing", "min.insync.replicas=3", "--confirm", "refusing")
         for name in topics:
             assert 3 not in real.client.topic(name)[0].isr, (name, real.client.settings(name))
         wrong = ("red broker-catching-up:3", slowed)

@@ -105,7 +105,7 @@ def test_broker_that_is_catching_up_on_several_topics_raises_a_single_problem_an
         assert {*watcher.status()} - {"amber throttle-left"} == {f"amber {key}"}
 
         for topic in topics[:2]:
-            real.done("config", "set", "--topic", topic, "min.insync.replicas=2")
+            real.done("config", "set", "--topic", topic, "min.insync.replicas=2", "--confirm", topic)
         alert = only_alert(hook, key)
         assert (alert["severity"], alert["summary"]) == ("red", "broker 2 is out of sync")
         assert "3 of 3 replicas" in alert["description"]

@@ -164,7 +164,8 @@ def test_disabling_tiered_storage_warns_that_the_remote_records_will_be_deleted(
         assert [record.offset() for record in consumer.consume(RECORDS, SERVER_PATIENCE_S)] == [
             *range(RECORDS)
         ]
-    for warning in (deleting, notes(real, *change, "remote.storage.enable=false")):
+    assert real.ktui(*change, "remote.storage.enable=false").returncode == 3
+    for warning in (deleting, notes(real, *change, "remote.storage.enable=false", "--confirm", tiered)):
         assert "permanently deleted" in warning
         assert "remote.log.copy.disable=true" in warning
     assert start_after_retention(real, tiered) == RECORDS
