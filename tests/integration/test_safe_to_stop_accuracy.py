@@ -84,7 +84,9 @@ def create_topics(real: Real, topics: Collection[RandomTopic]) -> None:
     make_replicas_lag(real, topics)
     for minimum in (2, 3):
         names = [word for topic in topics if topic.minimum == minimum for word in ("--topic", topic.name)]
-        real.done("config", "set", *names, f"min.insync.replicas={minimum}")
+        # Some of these topics are meant to reject writes.
+        confirmation = names[1] if len(names) == 2 else f"{len(names) // 2} topics"
+        real.done("config", "set", *names, f"min.insync.replicas={minimum}", "--confirm", confirmation)
 
 
 def make_replicas_lag(real: Real, topics: Collection[RandomTopic]) -> None:
