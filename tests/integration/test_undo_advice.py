@@ -97,7 +97,8 @@ async def test_undo_advice_for_a_retention_increase_warns_that_undoing_deletes_r
         for days in (10, 3, 0):
             writer.write(topic, [days * DAY_S])
     assert "delete records" in undo
-    follow(real, undo)
+    for step, topic in zip(undo.split(";"), before, strict=True):
+        follow(real, step, "--confirm", topic)
     wait_until(lambda: all(real.bounds(topic)[0] for topic in before), SERVER_PATIENCE_S, "retention runs")
     assert [real.bounds(topic) for topic in before] == [(2, 3), (1, 3)]
     assert {topic: real.client.settings(topic) for topic in before} == before

@@ -169,12 +169,12 @@ async def test_visitor_logs_in_follows_links_and_goes_back_beside_another_server
             await browser.until(shows_only("row-a", "row-b"), "location.pathname.startsWith('/tail/')")
             assert browser.sockets == sockets
             await browser.type(":from earliest\r")
-            await browser.until(shows_only("row-a", "row-b"), "location.search == '?from=earliest'")
+            await browser.until(shows_only("row-a", "row-b"), "location.search == '?start=earliest'")
 
             await browser.call("Emulation.setTimezoneOverride", timezoneId="Asia/Kathmandu")
             await browser.evaluate("window.isOld = true; location.reload()")
             await browser.until(
-                shows_only("row-a", "row-b"), f"{IS_DRAWN} && location.search == '?from=earliest'"
+                shows_only("row-a", "row-b"), f"{IS_DRAWN} && location.search == '?start=earliest'"
             )
             assert minutes_since_first_record(browser.text, "Asia/Kathmandu") < 30
 

@@ -30,7 +30,7 @@ def parse_location(path: str) -> Location | None:
     # A screen that starts a new read from its location has a filter as its aspect.
     if place.subject is None:
         return place
-    start = values.get("from", "")
+    start = values.get("start", "")
     return (
         None if start and not _is_start(start) else replace(place, aspect=values.get("filter"), start=start)
     )
@@ -76,7 +76,7 @@ def location_path(place: Location) -> str:
 
 def _query(place: Location) -> str:
     if BY_NAME[place.screen].begins_anew:
-        values = {"filter": place.aspect, "from": place.start}
+        values = {"filter": place.aspect, "start": place.start}
     else:
         tab = place.aspect if place.screen in _DETAIL_SCREENS.values() else None
         values = {"tab": tab, "filter": place.list_filter}

@@ -29,7 +29,7 @@ COUNTERS = BrokerCounters(topic_bytes_in={"read": 50, "unread": 70}, topic_bytes
 
 
 class Endpoint:
-    def __init__(self, url: str, via: object) -> None:
+    def __init__(self, url: str, via: object, trust: object) -> None:
         self._url = url
 
     async def fetch(self) -> BrokerCounters:

@@ -247,7 +247,7 @@ async def test_https_through_a_tunnel_verifies_the_server_hostname(
 
     try:
         assert await asyncio.to_thread(get, "localhost")
-        with pytest.raises(HttpError, match="Hostname mismatch"):
+        with pytest.raises(HttpError, match="certificate is for another host"):
             await asyncio.to_thread(get, "b1.invalid")
     finally:
         web.shutdown()

@@ -20,7 +20,7 @@ from ktui.tui.actions.screens import SCREENS
         ("/why/reports", Location("why", "reports")),
         ("/tail/orders", Location("tail", "orders")),
         ("/tail/orders?filter=key=a%2Bb%20%26%2F%3F", Location("tail", "orders", "key=a+b &/?")),
-        ("/tail/orders?from=earliest", Location("tail", "orders", start="earliest")),
+        ("/tail/orders?start=earliest", Location("tail", "orders", start="earliest")),
         ("/topics/orders?tab=configuration", Location("topic", "orders", "configuration")),
     ],
 )
@@ -30,7 +30,7 @@ def test_screen_location_round_trips_through_its_url_path(path: str, place: Loca
 
 @pytest.mark.parametrize(
     "path",
-    ["/nothing", "/why", "/tail/orders?from=never", "/brokers/one", "/events/orders", "/broker-settings/1"],
+    ["/nothing", "/why", "/tail/orders?start=never", "/brokers/one", "/events/orders", "/broker-settings/1"],
 )
 def test_invalid_url_path_resolves_to_no_screen(path: str) -> None:
     assert parse_location(path) is None
