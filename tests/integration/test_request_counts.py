@@ -154,7 +154,7 @@ def test_group_commands_batch_their_requests_instead_of_sending_one_per_group(co
     assert lags == [(RECORDS - 1, True)] * COUNT
 
 
-def test_commands_on_a_single_topic_send_only_a_few_requests(counted: Counted) -> None:
+def test_commands_on_a_single_topic_send_only_a_few_requests(counted: Counted, cluster) -> None:
     topic, new_topic = counted.names[0], f"{counted.names[0]}-new"
     limits = {"Metadata": 2 + BROKERS, "ListOffsets": 3, "Fetch": 2}
     assert counted.run("tail", topic, "--from", "-2", limits=limits).count("value") == 2
@@ -169,7 +169,8 @@ def test_commands_on_a_single_topic_send_only_a_few_requests(counted: Counted) -
 
     counted.names.append(new_topic)
     limits = {
-        "DescribeConfigs": 1,
+        # With ZooKeeper, one more finds the ensemble, which is checked before a blocking request.
+        "DescribeConfigs": 2 if cluster.zookeeper else 1,
         "DescribeLogDirs": 1,
         "CreateTopics": 1,
     }  # the log directories report cordons
