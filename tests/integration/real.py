@@ -66,7 +66,9 @@ class Real:
         """Run a command that must fail with this exit code and a one-line error, and return that line."""
         ran = self.ktui(*words)
         assert ran.returncode == code, ran.stdout + ran.stderr
-        error_lines = [line for line in ran.stderr.splitlines() if not line.startswith("ktui: note:")]
+        error_lines = [
+            line for line in ran.stderr.splitlines() if not line.startswith(("ktui: note:", "ktui: harm:"))
+        ]
         assert len(error_lines) == 1, ran.stderr
         return error_lines[0]
 
