@@ -37,6 +37,7 @@ class ExitCode(IntEnum):
     UNHEALTHY = 1
     REFUSED = 1
     NO_CONNECTION = 2
+    INCOMPLETE = 2
     GUARDED = 3
     UNKNOWN = 4
 
