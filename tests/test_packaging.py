@@ -29,6 +29,7 @@ IMPORTED_AS = {
     "protobuf": "google",
     "proto-schema-parser": "proto_schema_parser",
     "textual-serve": "textual_serve",
+    "tomli-w": "tomli_w",
 }
 """Packages whose import name differs from their distribution name."""
 FUNCTIONS = (ast.FunctionDef, ast.AsyncFunctionDef)
