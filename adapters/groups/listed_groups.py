@@ -7,6 +7,7 @@ from collections.abc import Mapping
 from typing import Final
 
 from ktui.adapters.client.retries import COORDINATOR_MOVED
+from ktui.adapters.cluster.coordinator_partition import probe_names
 from ktui.adapters.cluster.model import ReadFailure, broker_location
 from ktui.adapters.common.errors import AdapterError, FailureKind, RequestError
 from ktui.adapters.groups.availability import OFFLINE_FAILURE_KEY
@@ -49,6 +50,17 @@ class ListedGroups:
         if self.uncovered is None:
             return failed
         return (*failed, ReadFailure(*OFFLINE_FAILURE_KEY, self.uncovered, now, kind=FailureKind.OTHER))
+
+    @property
+    def is_complete(self) -> bool:
+        """Whether no group can be missing, apart from those that ACLs hide.
+
+        A failed broker does not matter if the others have proven that they coordinate every partition.
+        """
+        if self.uncovered is None and all(error.kind is FailureKind.DENIED for error in self.errors.values()):
+            return True
+        count = self.coverage.partition_count
+        return count > 0 and self.loaded.issuperset(probe_names(count))
 
     def possible_coordinators(self, name: str) -> dict[int, AdapterError]:
         """Return the failed brokers that may have an unlisted group. There are none if its absence is proven."""

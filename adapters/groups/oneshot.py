@@ -74,7 +74,6 @@ class GroupReader(GroupLister):
     ) -> None:
         """Pass `load_topics` if the snapshot lacks topics. It returns one that includes those that it is given."""
         super().__init__(pool, snapshot, timeout_s=timeout_s, prefetch=prefetch)
-        self._pool = pool
         self._load_topics = load_topics
         self._timeout_s = timeout_s
         self._read_patterns = read_habits

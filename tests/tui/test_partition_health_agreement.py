@@ -7,6 +7,7 @@ from dataclasses import replace
 
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
 from ktui.adapters.cluster.partitions import partition_at
+from ktui.adapters.cluster.problems.stalls import Stalls
 from ktui.adapters.cluster.served_topics import ServedTopics
 from ktui.adapters.cluster.topics import Topic, TopicSettings
 from ktui.adapters.groups.log_offsets import LeaderRanges
@@ -18,9 +19,10 @@ from ktui.adapters.polling.topic_details import TopicDetails
 from ktui.tui.cells.partition_cells import isr_cell
 from ktui.tui.cli.cluster.status_json import status_document, unhealthy_partitions
 from ktui.tui.cli.cluster.status_problems import problem_list_lines
-from ktui.tui.cli.topics.json import describe_document, list_document
+from ktui.tui.cli.reports.printer import column_lines
+from ktui.tui.cli.topics.json import describe_document, topic_document
 from ktui.tui.cli.topics.reading import TopicListOptions
-from ktui.tui.cli.topics.text import describe_lines, list_lines
+from ktui.tui.cli.topics.text import describe_lines, list_columns
 from ktui.tui.problems.verdict import health_verdict
 from ktui.widgets.text.cells import Tone
 from tests.tui.builders import NOW, broker, kraft, partition, topic
@@ -64,7 +66,7 @@ def metrics(snapshot: ClusterSnapshot) -> str:
 
 
 def listed_states(snapshot: ClusterSnapshot) -> list[str]:
-    _, *rows = list_lines(snapshot, list(snapshot.topics), is_coloured=False)
+    _, *rows = column_lines(list_columns(snapshot, None), snapshot.topics, is_coloured=False)
     return [re.split(" {2,}", row)[-1] for row in rows]
 
 
@@ -117,7 +119,7 @@ async def test_healthy_reassignment_is_never_shown_as_under_replicated() -> None
     status = status_document(snapshot, limit=None)
     assert (status["counts"]["under_replicated"], status["problems_total"]) == (0, 0)
     assert not any(map(TopicListOptions(under_replicated=True).wants, unhealthy_partitions(snapshot)))
-    (listed,) = list_document(snapshot, [clicks])["topics"]
+    listed = topic_document(snapshot, Stalls.from_snapshot(snapshot), None, clicks)
     assert (listed["health"], listed["state"]) == ("ok", "reassigning")
     assert (listed_states(snapshot), described_states(snapshot)) == (["1 reassigning"], ["reassigning"])
     assert re.findall(UNDER_REPLICATED, metrics(snapshot)) == ["0"]

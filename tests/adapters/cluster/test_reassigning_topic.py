@@ -56,7 +56,7 @@ def test_unhealthy_partition_is_reported_even_if_a_reassignment_hides_the_replic
 
 def test_topic_json_includes_the_replication_factor_even_during_a_reassignment() -> None:
     growing = topic("clicks", [partition(0, (1, 2, 3), isr=(1,))], moving=(0,))
-    assert topic_document(kraft([growing]), growing)["replication_factor"] == 3
+    assert topic_document(kraft([growing]), None, None, growing)["replication_factor"] == 3
 
 
 @pytest.mark.parametrize(

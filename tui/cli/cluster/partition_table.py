@@ -3,46 +3,42 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
+from typing import Final
 
+from ktui.adapters.cluster.partition_states import State, partition_state
 from ktui.adapters.cluster.partitions import Partition
 from ktui.adapters.cluster.problems.stalls import Stalls
 from ktui.adapters.cluster.topics import Topic
 from ktui.tui.cli.cluster.status_json import ClassifiedPartition
-from ktui.tui.cli.text_table import table_lines
+from ktui.tui.cli.reports.printer import column_lines
+from ktui.tui.cli.reports.report import Column
 from ktui.tui.text.formats import UNKNOWN, number
-from ktui.tui.text.partition_states import partition_state_text
+from ktui.tui.text.partition_states import STATE_TEXTS
 from ktui.tui.text.sanitise import safe
 
-TITLES = ("TOPIC", "PARTITION", "LEADER", "REPLICAS", "ISR", "MIN ISR", "STATE")
-NUMBER_TITLES = ("PARTITION", "LEADER", "MIN ISR")
+PartitionRow = tuple[Topic, Partition, State]
+
+PARTITION_COLUMNS: Final[Sequence[Column[PartitionRow]]] = (
+    Column("TOPIC", "topic", lambda row: safe(row[0].name)),
+    Column("PARTITION", "partition", lambda row: str(row[1].index), is_right=True),
+    Column("LEADER", "leader", lambda row: format_leader(row[1]), is_right=True),
+    Column("REPLICAS", "replicas", lambda row: format_broker_ids(row[1].replicas)),
+    Column("ISR", "isr", lambda row: format_broker_ids(row[1].isr), is_essential=True),
+    Column("MIN ISR", "min_isr", lambda row: number(row[0].settings.min_isr), is_right=True),
+    Column("STATE", "state", lambda row: STATE_TEXTS[row[2]]),
+)
+
+
+def partition_rows(problems: Iterable[ClassifiedPartition], stalls: Stalls | None) -> list[PartitionRow]:
+    """Return the rows of `PARTITION_COLUMNS` for these partitions."""
+    return [(topic, row, partition_state(topic, row, stalls)) for topic, row, _ in problems]
 
 
 def partition_table(
     problems: Sequence[ClassifiedPartition], stalls: Stalls | None = None, *, is_coloured: bool
 ) -> Iterator[str]:
-    """Yield a table with one row per partition."""
-    states = [partition_state_text(topic, row, stalls) for topic, row, _ in problems]
-    rows = [
-        partition_cells(topic, row, state.text)
-        for (topic, row, _), state in zip(problems, states, strict=True)
-    ]
-    tones = [state.tone for state in states]
-    yield from table_lines(
-        TITLES, rows, right=NUMBER_TITLES, tones=tones, is_coloured=is_coloured, essential=("ISR",)
-    )
-
-
-def partition_cells(topic: Topic, row: Partition, state: str) -> tuple[str, ...]:
-    """Return a partition's cells under `TITLES`."""
-    return (
-        safe(topic.name),
-        str(row.index),
-        format_leader(row),
-        format_broker_ids(row.replicas),
-        format_broker_ids(row.isr),
-        number(topic.settings.min_isr),
-        state,
-    )
+    """Return the lines of a table with one row per partition."""
+    return column_lines(PARTITION_COLUMNS, partition_rows(problems, stalls), is_coloured=is_coloured)
 
 
 def format_leader(row: Partition) -> str:

@@ -118,10 +118,10 @@ def _partitions_in_class(snapshot: ClusterSnapshot, wanted: PartitionClass) -> I
 def partition_documents(snapshot: ClusterSnapshot, problems: Iterable[ClassifiedPartition]) -> list[Json]:
     """Return the JSON representations of unhealthy partitions."""
     stalls = Stalls.from_snapshot(snapshot)
-    return [_partition_document(snapshot, stalls, *problem) for problem in problems]
+    return [unhealthy_partition_document(snapshot, stalls, *problem) for problem in problems]
 
 
-def _partition_document(
+def unhealthy_partition_document(
     snapshot: ClusterSnapshot,
     stalls: Stalls | None,
     topic: Topic,

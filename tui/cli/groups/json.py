@@ -12,18 +12,9 @@ from ktui.tui.cli.cluster.status_json import fault_documents
 Json = dict[str, Any]
 
 
-def list_document(
-    groups: Iterable[GroupListing], details: Mapping[str, GroupDetail] | None, faults: Iterable[ReadFailure]
-) -> Json:
-    """Return the JSON output of `ktui group list`, in which `members` is a count."""
-    return {
-        "groups": [
-            _group_summary(group, (details or {}).get(group.name))
-            | {"members": _member_count((details or {}).get(group.name))}
-            for group in groups
-        ],
-        "faults": fault_documents(faults),
-    }
+def list_row_document(group: GroupListing, detail: GroupDetail | None) -> Json:
+    """Return a group of `ktui group list` as a JSON object, in which `members` is a count."""
+    return _group_summary(group, detail) | {"members": _member_count(detail)}
 
 
 def describe_document(

@@ -2,50 +2,38 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
-from typing import Final
+from collections.abc import Callable, Mapping
 
 from ktui.adapters.acls.model import quote_if_padded
 from ktui.adapters.groups.model import GroupDetail, GroupListing, LagStatus
 from ktui.tui.cells.group_cells import group_state, group_type_label, members_cell, state_cell
 from ktui.tui.cells.lag_cells import READING, lag_cell, time_lag_cell
-from ktui.tui.cli.text_table import table_lines
+from ktui.tui.cli.reports.report import Column
 from ktui.tui.text.formats import UNKNOWN
 from ktui.tui.text.sanitise import safe
 
-_TITLES: Final = ("GROUP", "TYPE", "COORDINATOR", "STATE")
-_LAG_TITLES: Final = ("MEMBERS", "LAG", "TIME LAG")
 
+def list_columns(details: Mapping[str, GroupDetail] | None) -> list[Column[GroupListing]]:
+    """Return the columns of the group list. Members and lag are included if `details` is given."""
+    known = details or {}
 
-def list_lines(
-    groups: Sequence[GroupListing], details: Mapping[str, GroupDetail] | None, *, is_coloured: bool
-) -> Iterator[str]:
-    """Yield a table with one row per group. Members and lag are included if `details` is given."""
-    titles = (*_TITLES[:-1], *(() if details is None else _LAG_TITLES), _TITLES[-1])
-    with_details = [(group, None if details is None else details.get(group.name)) for group in groups]
-    states = [state_cell(group_state(group, detail)) for group, detail in with_details]
-    table = [
-        (
-            safe(quote_if_padded(group.name)),
-            group_type_label(group),
-            str(group.coordinator),
-            *(
-                ()
-                if details is None
-                else (
-                    resolve_placeholder(members_cell(detail).text),
-                    _lag_text(detail),
-                    time_lag_cell(detail).text,
-                )
-            ),
-            state.text,
-        )
-        for (group, detail), state in zip(with_details, states, strict=True)
-    ]
-    right = ("COORDINATOR", *_LAG_TITLES)
-    yield from table_lines(
-        titles, table, right=right, tones=[state.tone for state in states], is_coloured=is_coloured
+    def detail_column(
+        title: str, field: str, text: Callable[[GroupDetail | None], str]
+    ) -> Column[GroupListing]:
+        return Column(title, field, lambda group: text(known.get(group.name)), is_right=True)
+
+    lag_columns = (
+        detail_column("MEMBERS", "members", lambda detail: resolve_placeholder(members_cell(detail).text)),
+        detail_column("LAG", "lag", _lag_text),
+        detail_column("TIME LAG", "behind_s", lambda detail: time_lag_cell(detail).text),
     )
+    return [
+        Column("GROUP", "name", lambda group: safe(quote_if_padded(group.name))),
+        Column("TYPE", "type", group_type_label),
+        Column("COORDINATOR", "coordinator", lambda group: str(group.coordinator), is_right=True),
+        *(() if details is None else lag_columns),
+        Column("STATE", "state", lambda group: state_cell(group_state(group, known.get(group.name)))),
+    ]
 
 
 def _lag_text(detail: GroupDetail | None) -> str:

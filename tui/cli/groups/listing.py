@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
-from typing import Any, Final
+from collections.abc import Iterator, Mapping, Sequence
+from typing import Final
 
 from ktui.adapters.client.client import LinkPool
 from ktui.adapters.client.connections.config import ConnectionConfig
@@ -15,12 +15,13 @@ from ktui.adapters.groups.model import GroupDetail, GroupListing
 from ktui.adapters.groups.prefetch import GroupPrefetch
 from ktui.adapters.live.oneshot import require_topics
 from ktui.adapters.polling.scope import ALL_TOPICS, COORDINATORS
-from ktui.tui.cli.colour import supports_colour
-from ktui.tui.cli.csv_output import print_csv
-from ktui.tui.cli.exits import ExitCode, print_error, print_note
-from ktui.tui.cli.groups.list_text import list_lines
+from ktui.tui.cli.cluster.status_json import fault_documents
+from ktui.tui.cli.exits import print_error
+from ktui.tui.cli.groups.json import list_row_document
+from ktui.tui.cli.groups.list_text import list_columns
 from ktui.tui.cli.groups.opening import open_for_groups
-from ktui.tui.cli.printing import print_json, print_lines, print_read_failures
+from ktui.tui.cli.reports.printer import print_report
+from ktui.tui.cli.reports.report import ROWS, Report
 from ktui.tui.cli.saved_names import save_names
 from ktui.tui.text.internal_topics import no_groups_reason
 
@@ -35,60 +36,53 @@ async def list_groups(
     scope = ALL_TOPICS if with_lag else COORDINATORS
     async with open_for_groups(target, scope) as (cluster, snapshot, prefetch):
         if with_lag:
-            groups, details, faults = await _fetch_groups_with_lag(
+            groups, details, lister = await _fetch_groups_with_lag(
                 cluster.pool, require_topics(snapshot), prefetch, target.timeout_s
             )
         else:
             lister = GroupLister(cluster.pool, snapshot, timeout_s=target.timeout_s, prefetch=prefetch)
-            groups, details, faults = await _fetch_groups(lister), None, lister.faults
+            groups, details = await _fetch_groups(lister), None
         reason = None if groups else no_groups_reason(await cluster.with_internal_topics(snapshot))
-    if groups or not faults:
-        save_names(target, "groups", (group.name for group in groups))
-    if as_json:
-        print_json(_document(groups, details, faults))
-    else:
-        if as_csv:
-            columns = (*_CSV_COLUMNS, *(_CSV_LAG_COLUMNS if with_lag else ()))
-            print_csv(columns, _document(groups, details, faults)["groups"])
-        else:
-            print_lines(list_lines(groups, details, is_coloured=supports_colour()))
-        print_read_failures(faults)
-        _print_lost_records(details or {})
-        if not groups and reason is None:
-            print_error(
-                "No consumer groups found. Groups that you are not authorized to describe are not listed."
-            )
+    save_names(target, "groups", (group.name for group in groups))
+    notes = [*_lost_record_notes(details or {})]
+    if not groups and reason is None:
+        notes.append(
+            "No consumer groups found. Groups that you are not authorized to describe are not listed."
+        )
+    report = Report(
+        rows=groups,
+        gaps=lister.gaps,
+        document=lambda group: list_row_document(group, None if details is None else details.get(group.name)),
+        envelope=lambda: {"groups": ROWS, "faults": fault_documents(lister.faults)},
+        csv_columns=(*_CSV_COLUMNS, *(_CSV_LAG_COLUMNS if with_lag else ())),
+        columns=list_columns(details),
+        faults=lister.faults,
+        notes=notes,
+    )
+    code = print_report(report, as_json=as_json, as_csv=as_csv)
     if reason is not None:
         print_error(f"No consumer groups found. {reason}")
-    return ExitCode.DONE
+    return code
 
 
-def _document(
-    groups: Sequence[GroupListing], details: Mapping[str, GroupDetail] | None, faults: Sequence[ReadFailure]
-) -> dict[str, Any]:
-    from ktui.tui.cli.groups.json import list_document  # Imported lazily: a table does not need it.
-
-    return list_document(groups, details, faults)
-
-
-def _print_lost_records(details: Mapping[str, GroupDetail]) -> None:
+def _lost_record_notes(details: Mapping[str, GroupDetail]) -> Iterator[str]:
     """Name the groups with lost records, which are not lag. Standard error leaves the columns intact for scripts."""
     for name, detail in sorted(details.items()):
         if lost := sum(part.lost or 0 for part in detail.parts or ()):
-            print_note(f"Group {name} lost {counted(lost, 'record')}, deleted before being consumed.")
+            yield f"note: Group {name} lost {counted(lost, 'record')}, deleted before being consumed."
 
 
 async def _fetch_groups(lister: GroupLister) -> list[GroupListing]:
     """Return all groups. Raises NoResponseError if none was found and a broker failed."""
-    groups = list((await lister.list_all()).values())
+    groups = list((await lister.list_patiently()).values())
     require_response(lister.faults, groups)
     return groups
 
 
 async def _fetch_groups_with_lag(
     pool: LinkPool, snapshot: ClusterSnapshot, prefetch: GroupPrefetch, timeout_s: float
-) -> tuple[list[GroupListing], Mapping[str, GroupDetail], Sequence[ReadFailure]]:
-    """Return all groups, their details including lag, and the read failures."""
+) -> tuple[list[GroupListing], Mapping[str, GroupDetail], GroupLister]:
+    """Return all groups, their details including lag, and the reader with its failures."""
     from ktui.adapters.client.client import KafkaClient
     from ktui.adapters.groups.oneshot import GroupReader
     from ktui.adapters.mirror.checkpoints import mark_standby_groups
@@ -97,7 +91,7 @@ async def _fetch_groups_with_lag(
     groups = await _fetch_groups(reader)
     client, names = KafkaClient(pool, timeout_s=timeout_s), [group.name for group in groups]
     details = await mark_standby_groups(client, snapshot.topics, names, await reader.details(groups))
-    return groups, details, reader.faults
+    return groups, details, reader
 
 
 def require_response(faults: Sequence[ReadFailure], groups: Sequence[object]) -> None:

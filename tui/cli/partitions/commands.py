@@ -13,6 +13,7 @@ from ktui.tui.cli.exits import run_command
 from ktui.tui.cli.help_pages import CommandGroup
 from ktui.tui.cli.options import connection_options, dry_run_option, require_address
 from ktui.tui.cli.repeated_options import StrictCommand
+from ktui.tui.cli.reports.gaps import allow_incomplete_option
 
 _STATES: Final = (
     "offline", "under-min-isr", "stalled", "not-responding", "at-min-isr", "under-replicated", "reassigning",
@@ -68,6 +69,7 @@ def partition() -> None:
 )
 @click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")
 @csv_option
+@allow_incomplete_option
 @connection_options
 def _list_partitions(target: ConnectionConfig, *, as_json: bool, as_csv: bool, **given: Any) -> None:
     """List partitions with their leaders, replicas and ISR.

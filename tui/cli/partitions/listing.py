@@ -4,45 +4,35 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Iterator, Sequence
 from fnmatch import fnmatchcase
-from itertools import chain, islice
 from typing import Final, NamedTuple
 
 from ktui.adapters.client.connections.blocking.policy import Role
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.model import ClusterSnapshot
-from ktui.adapters.cluster.partition_states import State, described_partitions, partition_state, states_of
-from ktui.adapters.cluster.partitions import Column, Partition, column
+from ktui.adapters.cluster.partition_states import described_partitions, partition_state, states_of
+from ktui.adapters.cluster.partitions import Column, column
 from ktui.adapters.cluster.problems.stalls import Stalls
 from ktui.adapters.cluster.replica_sets import lookup_replicas
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.live.oneshot import open_cluster
 from ktui.adapters.polling.scope import WHOLE_CLUSTER
 from ktui.tui.cli.cluster.partition_table import (
-    NUMBER_TITLES,
-    TITLES,
+    PARTITION_COLUMNS,
+    PartitionRow,
     format_broker_ids,
-    partition_cells,
-    partition_table,
 )
 from ktui.tui.cli.cluster.status_json import Json
-from ktui.tui.cli.colour import supports_colour
-from ktui.tui.cli.csv_output import print_csv
 from ktui.tui.cli.exits import ExitCode, print_error
-from ktui.tui.cli.partitions.streaming import print_json_list, streamed_table_lines
-from ktui.tui.cli.printing import print_lines
+from ktui.tui.cli.reports.printer import print_report
+from ktui.tui.cli.reports.report import ROWS, Report
 from ktui.tui.cli.saved_names import save_topics
-from ktui.tui.cli.topics.json import list_document
-from ktui.tui.cli.topics.snapshot import print_caveats, read_snapshot
-from ktui.tui.text.partition_states import STATE_TEXTS
+from ktui.tui.cli.topics.json import list_envelope
+from ktui.tui.cli.topics.snapshot import frozen_notes, read_snapshot, state_gaps
 from ktui.tui.text.sanitise import safe
 
-MAX_FITTED_ROWS: Final = 2_000
-"""Fitting a table to the terminal needs all of its rows in memory, so a longer one has fixed columns."""
 _CSV_COLUMNS: Final = (
     "topic", "partition", "leader", "leader_epoch", "replicas", "isr", "offline_replicas", "min_isr", "state",
 )  # fmt: skip
-
-_Row = tuple[Topic, Partition, State]
 
 
 class PartitionFilter(NamedTuple):
@@ -65,22 +55,23 @@ async def list_partitions(
         snapshot = await read_snapshot(cluster)
     save_topics(target, snapshot)
     topics = _select_topics(snapshot, wanted.topics)
-    rows = _select_rows(snapshot, topics, wanted)
-    if as_json:
-        head = {name: value for name, value in list_document(snapshot, ()).items() if name != "topics"}
-        print_json_list(head, "partitions", map(_document, rows))
-    else:
-        if as_csv:
-            print_csv(_CSV_COLUMNS, map(_document, rows))
-        else:
-            _print_table(snapshot, topics, rows)
-        print_caveats(snapshot, snapshot.faults)
+    report = Report(
+        rows=_select_rows(snapshot, topics, wanted),
+        gaps=state_gaps(snapshot) if wanted.states else (),
+        document=_document,
+        envelope=lambda: list_envelope(snapshot, topics=None) | {"partitions": ROWS},
+        csv_columns=_CSV_COLUMNS,
+        columns=PARTITION_COLUMNS,
+        widths=lambda: _widths(topics),
+        if_empty="No partitions match." if snapshot.topics else "No topics found.",
+        faults=snapshot.faults,
+        notes=frozen_notes(snapshot),
+    )
+    code = print_report(report, as_json=as_json, as_csv=as_csv)
     errors = [*_missing_name_errors(snapshot, topics, wanted)]
     for message in errors:
         print_error(message)
-    if wanted.states and snapshot.is_partial:  # More partitions may be in these states.
-        return ExitCode.NO_CONNECTION
-    return ExitCode.REFUSED if errors else ExitCode.DONE
+    return code or (ExitCode.REFUSED if errors else ExitCode.DONE)
 
 
 def _select_topics(snapshot: ClusterSnapshot, patterns: Collection[str]) -> list[Topic]:
@@ -93,7 +84,7 @@ def _select_topics(snapshot: ClusterSnapshot, patterns: Collection[str]) -> list
 
 def _select_rows(
     snapshot: ClusterSnapshot, topics: Iterable[Topic], wanted: PartitionFilter
-) -> Iterator[_Row]:
+) -> Iterator[PartitionRow]:
     stalls = Stalls.from_snapshot(snapshot)
     for topic in topics:
         for row in described_partitions(topic, snapshot):
@@ -118,7 +109,7 @@ def _missing_name_errors(
             yield f"Broker {broker} is not registered, and has no replicas."
 
 
-def _document(listed: _Row) -> Json:
+def _document(listed: PartitionRow) -> Json:
     topic, row, state = listed
     return {
         "topic": topic.name,
@@ -133,26 +124,9 @@ def _document(listed: _Row) -> Json:
     }
 
 
-def _print_table(snapshot: ClusterSnapshot, topics: Sequence[Topic], rows: Iterator[_Row]) -> None:
-    first, is_coloured = list(islice(rows, MAX_FITTED_ROWS + 1)), supports_colour()
-    if not first:
-        print_error("No partitions match." if snapshot.topics else "No topics found.")
-    elif len(first) <= MAX_FITTED_ROWS:
-        classified = [(topic, row, topic.class_of(row)) for topic, row, _ in first]
-        print_lines(partition_table(classified, Stalls.from_snapshot(snapshot), is_coloured=is_coloured))
-    else:
-        cells = (
-            (partition_cells(topic, row, STATE_TEXTS[state].text), STATE_TEXTS[state].tone)
-            for topic, row, state in chain(first, rows)
-        )
-        print_lines(
-            streamed_table_lines(TITLES, cells, _widths(topics), NUMBER_TITLES, is_coloured=is_coloured)
-        )
-
-
 def _widths(topics: Sequence[Topic]) -> list[int]:
     """Return the widths of the columns without unpacking the partitions. The titles are wider than the numbers."""
     sets = {each for topic in topics for each in column(topic.table, Column.REPLICAS)}
     replicas = max(len(format_broker_ids(lookup_replicas(each))) for each in sets)
     known = {"TOPIC": max(len(safe(topic.name)) for topic in topics), "REPLICAS": replicas, "ISR": replicas}
-    return [max(len(title), known.get(title, 0)) for title in TITLES]
+    return [max(len(each.title), known.get(each.title, 0)) for each in PARTITION_COLUMNS]

@@ -7,11 +7,14 @@ unknown, a limit that the user set, what Kafka hides by ACLs, and an optional re
 from __future__ import annotations
 
 from collections.abc import Iterable
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
 import click
 
 from ktui.tui.cli.exits import ExitCode, print_error
+
+if TYPE_CHECKING:
+    from ktui.adapters.cluster.model import ReadFailure
 
 _ALLOWS_INCOMPLETE: Final = "ktui.allows_incomplete"
 
@@ -30,12 +33,29 @@ allow_incomplete_option: Final = click.option(
 """The option of every command that can report a gap. The command does not receive its value."""
 
 
-def report_gaps(gaps: Iterable[str]) -> ExitCode:
-    """Print what is missing from a result to standard error, and return the command's exit code."""
-    messages = list(dict.fromkeys(gaps))
-    for message in messages:
+def report_gaps(
+    gaps: Iterable[ReadFailure | str], *, faults: Iterable[ReadFailure] = (), notes: Iterable[str] = ()
+) -> ExitCode:
+    """Print what is missing from a result to standard error, and return the command's exit code.
+
+    `faults` and `notes` are printed too, but do not affect the code. Metadata that the brokers dispute is a gap of
+    every command that has closed its cluster.
+    """
+    # Imported lazily: the help needs only the option.
+    from ktui.adapters.live.metadata_notes import METADATA_NOTES
+    from ktui.tui.cli.printing import print_read_failures
+
+    metadata_notes = METADATA_NOTES.get()
+    missing = [*gaps, *(() if metadata_notes is None else metadata_notes.pop_disputes())]
+    print_read_failures(dict.fromkeys([*faults, *(gap for gap in missing if not isinstance(gap, str))]))
+    for message in dict.fromkeys([*notes, *(gap for gap in missing if isinstance(gap, str))]):
         print_error(message)
-    return report_completeness(is_complete=not messages)
+    return report_completeness(is_complete=not missing)
+
+
+def failed_reads(faults: Iterable[ReadFailure]) -> list[ReadFailure]:
+    """Return the failures of optional reads that are gaps, because they are neither denied nor unsupported."""
+    return [fault for fault in faults if not (fault.is_denied or fault.is_unsupported)]
 
 
 def report_completeness(*, is_complete: bool) -> ExitCode:

@@ -17,6 +17,7 @@ from ktui.tui.cli.exits import run_command
 from ktui.tui.cli.help_pages import CommandGroup
 from ktui.tui.cli.options import connection_options, require_address
 from ktui.tui.cli.param_types import Bytes, Seconds
+from ktui.tui.cli.reports.gaps import allow_incomplete_option
 from ktui.tui.cli.two_clusters import resolve_clusters, source_and_target_options
 
 _MAX_IDLE_S: Final = 3_650 * 86_400
@@ -62,6 +63,7 @@ def topic() -> None:
 )
 @click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")
 @csv_option
+@allow_incomplete_option
 @connection_options
 def list_topics(target: ConnectionConfig, **given: Any) -> None:
     """List topics, or partitions with replication problems."""

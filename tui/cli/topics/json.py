@@ -24,13 +24,12 @@ Json = dict[str, Any]
 Rates = Mapping[str, MeasuredRate]
 
 
-def list_document(snapshot: ClusterSnapshot, topics: Iterable[Topic], rates: Rates | None = None) -> Json:
-    """Return the JSON document of `ktui topic list`."""
-    stalls = Stalls.from_snapshot(snapshot)
+def list_envelope(snapshot: ClusterSnapshot, *, topics: object) -> Json:
+    """Return the JSON document around a list of topics. It has no such field if `topics` is None."""
     return {
         "complete": not (snapshot.is_partial or snapshot.lacks_strict_min_isr),
         "metadata_frozen": snapshot.is_metadata_frozen,
-        "topics": [_topic_document(snapshot, topic, rates, stalls) for topic in topics],
+        **({} if topics is None else {"topics": topics}),
         "faults": fault_documents(snapshot.faults),
     }
 
@@ -43,7 +42,7 @@ def describe_document(snapshot: ClusterSnapshot, described: Iterable[tuple[Topic
     topics, faults = [], list(snapshot.faults)
     stalls = Stalls.from_snapshot(snapshot)
     for topic, details in described:
-        document = topic_document(snapshot, topic)
+        document = topic_document(snapshot, stalls, None, topic)
         document["partitions"] = [
             {**partition_document(row, details), "state": str(partition_state(topic, row, stalls))}
             for row in described_partitions(topic, snapshot)
@@ -53,17 +52,13 @@ def describe_document(snapshot: ClusterSnapshot, described: Iterable[tuple[Topic
         )
         topics.append(document)
         faults += details.faults
-    return {**list_document(snapshot, ()), "topics": topics, "faults": fault_documents(faults)}
+    return list_envelope(snapshot, topics=topics) | {"faults": fault_documents(faults)}
 
 
-def topic_document(snapshot: ClusterSnapshot, topic: Topic, rates: Rates | None = None) -> Json:
-    """Return a topic's summary as a JSON object. Its `rates` is null unless rates were requested."""
-    return _topic_document(snapshot, topic, rates, Stalls.from_snapshot(snapshot))
-
-
-def _topic_document(
-    snapshot: ClusterSnapshot, topic: Topic, rates: Rates | None, stalls: Stalls | None
+def topic_document(
+    snapshot: ClusterSnapshot, stalls: Stalls | None, rates: Rates | None, topic: Topic
 ) -> Json:
+    """Return a topic's summary as a JSON object. Its `rates` is null unless rates were requested."""
     return {
         "name": topic.name,
         "id": topic_id_text(topic.id),

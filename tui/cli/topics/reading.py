@@ -4,25 +4,30 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 from dataclasses import replace
-from typing import Final
+from functools import partial
+from typing import Any, Final
 
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.health import PartitionClass
 from ktui.adapters.cluster.model import ClusterSnapshot, ReadFailure
 from ktui.adapters.cluster.partition_states import is_under_replicated
 from ktui.adapters.cluster.problems.stalls import Stalls
+from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.live.oneshot import open_cluster
 from ktui.adapters.polling.scope import WHOLE_CLUSTER
 from ktui.frozen import frozen
-from ktui.tui.cli.cluster.status_json import ClassifiedPartition, partition_documents, unhealthy_partitions
-from ktui.tui.cli.colour import supports_colour
-from ktui.tui.cli.csv_output import print_csv
-from ktui.tui.cli.exits import ExitCode
-from ktui.tui.cli.printing import print_json, print_lines
+from ktui.tui.cli.cluster.partition_table import PARTITION_COLUMNS, PartitionRow, partition_rows
+from ktui.tui.cli.cluster.status_json import (
+    ClassifiedPartition,
+    unhealthy_partition_document,
+    unhealthy_partitions,
+)
+from ktui.tui.cli.reports.printer import print_report
+from ktui.tui.cli.reports.report import ROWS, Json, Report
 from ktui.tui.cli.saved_names import save_topics
-from ktui.tui.cli.topics.json import list_document
-from ktui.tui.cli.topics.snapshot import print_caveats, read_snapshot
-from ktui.tui.cli.topics.text import list_lines, problem_lines
+from ktui.tui.cli.topics.json import Rates, list_envelope, topic_document
+from ktui.tui.cli.topics.snapshot import frozen_notes, read_snapshot, state_gaps
+from ktui.tui.cli.topics.text import list_columns
 
 _CSV_COLUMNS: Final = (
     "name",
@@ -89,22 +94,10 @@ async def list_topics(target: ConnectionConfig, question: TopicListOptions) -> i
             measured = await measure_rates(cluster.pool, snapshot, question.rates_s)
             rates = measured.topics
             snapshot = replace(snapshot, faults=_merge_failures(snapshot.faults, measured.faults))
-    if question.is_about_partitions:
-        _print_partitions(snapshot, question)
-        return ExitCode.NO_CONNECTION if snapshot.is_partial else ExitCode.DONE  # The list may be incomplete.
-    topics = [
-        topic for topic in snapshot.topics if not (question.exclude_internal and topic.belongs_to_kafka)
-    ]
-    if question.as_json:
-        print_json(list_document(snapshot, topics, rates))
-        return ExitCode.DONE
-    if question.as_csv:
-        columns = (*_CSV_COLUMNS, *(() if rates is None else _CSV_RATE_COLUMNS))
-        print_csv(columns, list_document(snapshot, topics, rates)["topics"])
-    else:
-        print_lines(list_lines(snapshot, topics, rates, is_coloured=supports_colour()))
-    print_caveats(snapshot, snapshot.faults)
-    return ExitCode.DONE
+    report: Report[Any] = (
+        _topics_report(snapshot, question, rates) if lists_topics else _partitions_report(snapshot, question)
+    )
+    return print_report(report, as_json=question.as_json, as_csv=question.as_csv)
 
 
 def _merge_failures(first: Iterable[ReadFailure], second: Iterable[ReadFailure]) -> tuple[ReadFailure, ...]:
@@ -112,21 +105,47 @@ def _merge_failures(first: Iterable[ReadFailure], second: Iterable[ReadFailure])
     return tuple({(fault.what, fault.where): fault for fault in (*second, *first)}.values())
 
 
-def _print_partitions(snapshot: ClusterSnapshot, options: TopicListOptions) -> None:
-    """Print the unhealthy partitions that match the options, worst first, as a table, CSV or JSON."""
-    problems = [problem for problem in unhealthy_partitions(snapshot) if options.wants(problem)]
-    if not options.as_json and not options.as_csv:
-        if problems:
-            print_lines(
-                problem_lines(problems, Stalls.from_snapshot(snapshot), is_coloured=supports_colour())
-            )
-        print_caveats(snapshot, snapshot.faults)
-        return
-    names = {topic.name for topic, _, _ in problems}
-    document = list_document(snapshot, (topic for topic in snapshot.topics if topic.name in names))
-    document["problems"] = partition_documents(snapshot, problems)
-    if options.as_csv:
-        print_csv(_CSV_PARTITION_COLUMNS, document["problems"])
-        print_caveats(snapshot, snapshot.faults)
-    else:
-        print_json(document)
+def _topics_report(
+    snapshot: ClusterSnapshot, options: TopicListOptions, rates: Rates | None
+) -> Report[Topic]:
+    return Report(
+        rows=(
+            topic for topic in snapshot.topics if not (options.exclude_internal and topic.belongs_to_kafka)
+        ),
+        gaps=(),  # One response lists all topics. Any other failure leaves a cell unknown.
+        document=partial(topic_document, snapshot, Stalls.from_snapshot(snapshot), rates),
+        envelope=lambda: list_envelope(snapshot, topics=ROWS),
+        csv_columns=(*_CSV_COLUMNS, *(() if rates is None else _CSV_RATE_COLUMNS)),
+        columns=list_columns(snapshot, rates),
+        faults=snapshot.faults,
+        notes=frozen_notes(snapshot),
+    )
+
+
+def _partitions_report(snapshot: ClusterSnapshot, options: TopicListOptions) -> Report[PartitionRow]:
+    """Return the unhealthy partitions that match the options, worst first."""
+    stalls = Stalls.from_snapshot(snapshot)
+    rows = partition_rows(filter(options.wants, unhealthy_partitions(snapshot)), stalls)
+
+    def envelope() -> Json:
+        names = {topic.name for topic, _, _ in rows}
+        topics = [
+            topic_document(snapshot, stalls, None, each) for each in snapshot.topics if each.name in names
+        ]
+        return list_envelope(snapshot, topics=topics) | {"problems": ROWS}
+
+    def document(row: PartitionRow) -> Json:
+        topic, partition, _ = row
+        return unhealthy_partition_document(snapshot, stalls, topic, partition, topic.class_of(partition))
+
+    return Report(
+        rows=rows,
+        gaps=state_gaps(snapshot),
+        document=document,
+        envelope=envelope,
+        csv_columns=_CSV_PARTITION_COLUMNS,
+        columns=PARTITION_COLUMNS,
+        if_empty="",
+        faults=snapshot.faults,
+        notes=frozen_notes(snapshot),
+    )

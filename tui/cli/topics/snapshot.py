@@ -20,14 +20,26 @@ async def read_snapshot(cluster: OpenCluster) -> ClusterSnapshot:
     return await cluster.with_reachability(snapshot) if is_suspect else snapshot
 
 
+def frozen_notes(snapshot: ClusterSnapshot) -> list[str]:
+    """Return a note if Kafka cannot update its leaders and ISRs."""
+    if not snapshot.is_metadata_frozen:
+        return []
+    cause = "there is no active controller" if snapshot.has_no_controller else "ZooKeeper is not responding"
+    return [
+        f"the metadata is frozen because {cause}. The states shown also reflect which brokers respond. "
+        f"Run `{STATUS}` for details."
+    ]
+
+
+def state_gaps(snapshot: ClusterSnapshot) -> list[str]:
+    """Return the gap of a list that is filtered by state, if the states of some partitions are unknown."""
+    return [
+        "More partitions may be in these states, because some data could not be read."
+    ] * snapshot.is_partial
+
+
 def print_caveats(snapshot: ClusterSnapshot, faults: Iterable[ReadFailure]) -> None:
     """Print the read failures to standard error, and say so if Kafka cannot update its leaders and ISRs."""
     print_read_failures(faults)
-    if snapshot.is_metadata_frozen:
-        cause = (
-            "there is no active controller" if snapshot.has_no_controller else "ZooKeeper is not responding"
-        )
-        print_error(
-            f"the metadata is frozen because {cause}. The states shown also reflect which brokers respond. "
-            f"Run `{STATUS}` for details."
-        )
+    for note in frozen_notes(snapshot):
+        print_error(note)

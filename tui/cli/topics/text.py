@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping
 from typing import TYPE_CHECKING
 
 from ktui.adapters.client.requests.topic_settings import settings_from_configs
@@ -14,8 +14,8 @@ from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.common.formats import counted
 from ktui.adapters.rates.keys import BytesRate, MeasuredRate
 from ktui.tui.cells.byte_rates import bytes_cell
-from ktui.tui.cli.cluster.partition_table import format_broker_ids, format_leader, partition_table
-from ktui.tui.cli.cluster.status_json import ClassifiedPartition
+from ktui.tui.cli.cluster.partition_table import format_broker_ids, format_leader
+from ktui.tui.cli.reports.report import Column
 from ktui.tui.cli.text_table import table_lines
 from ktui.tui.text.formats import UNKNOWN, number, rate, size, size_with_unit, topic_id
 from ktui.tui.text.partition_states import partition_state_text, topic_state_text
@@ -26,57 +26,42 @@ from ktui.widgets.text.cells import TextRun, Tone, plain
 if TYPE_CHECKING:
     from ktui.adapters.polling.topic_details import TopicDetails
 
-_LIST_TITLES = ("TOPIC", "PARTITIONS", "RF", "MIN ISR", "SIZE", "HEALTH")
-_RATE_TITLES = ("MSG/S", "BYTES/S")
 _PARTITION_TITLES = (
     "PARTITION", "LEADER", "EPOCH", "REPLICAS", "ISR", "OFFLINE", "ELIGIBLE", "EARLIEST", "LATEST", "STATE",
 )  # fmt: skip
 
 
-def list_lines(
-    snapshot: ClusterSnapshot,
-    topics: Sequence[Topic],
-    rates: Mapping[str, MeasuredRate] | None = None,
-    *,
-    is_coloured: bool,
-) -> Iterator[str]:
-    """Yield a table with one row per topic, including rate columns if rates were measured."""
-    stalls = Stalls.from_snapshot(snapshot)
-    runs = [_health_label(topic, snapshot, stalls) for topic in topics]
-    titles = (*_LIST_TITLES[:-1], *(() if rates is None else _RATE_TITLES), _LIST_TITLES[-1])
-    rows = [
-        (
-            safe(topic.name),
-            str(topic.partition_count),
-            number(topic.replication_factor),
-            number(topic.settings.min_isr),
-            size(snapshot.sizes.by_topic.get(topic.name)),
-            *(() if rates is None else _rate_cells(rates.get(topic.name))),
-            run.text,
-        )
-        for topic, run in zip(topics, runs, strict=True)
+def list_columns(snapshot: ClusterSnapshot, rates: Mapping[str, MeasuredRate] | None) -> list[Column[Topic]]:
+    """Return the columns of the topic list, including rates if they were measured."""
+    stalls, sizes = Stalls.from_snapshot(snapshot), snapshot.sizes.by_topic
+    return [
+        Column("TOPIC", "name", lambda topic: safe(topic.name)),
+        Column("PARTITIONS", "partitions", lambda topic: str(topic.partition_count), is_right=True),
+        Column("RF", "replication_factor", lambda topic: number(topic.replication_factor), is_right=True),
+        Column("MIN ISR", "min_isr", lambda topic: number(topic.settings.min_isr), is_right=True),
+        Column("SIZE", "size_bytes", lambda topic: size(sizes.get(topic.name)), is_right=True),
+        *(() if rates is None else _rate_columns(rates)),
+        Column("HEALTH", "health", lambda topic: _health_label(topic, snapshot, stalls)),
     ]
-    yield from table_lines(
-        titles, rows, right=titles[1:-1], tones=[run.tone for run in runs], is_coloured=is_coloured
-    )
 
 
-def _rate_cells(measured: MeasuredRate | None) -> tuple[str, str]:
-    """Format a topic's message rate and byte rate, showing each as unknown if it was not measured."""
-    if measured is None:
-        return UNKNOWN, UNKNOWN
-    method = measured.bytes_method
-    bytes_rate = (
-        None if measured.bytes_per_s is None or method is None else BytesRate(measured.bytes_per_s, method)
-    )
-    return rate(measured.messages_per_s), plain(bytes_cell(bytes_rate))
+def _rate_columns(rates: Mapping[str, MeasuredRate]) -> list[Column[Topic]]:
+    """Return the message rate and the byte rate, each of which is unknown if it was not measured."""
 
+    def messages_text(topic: Topic) -> str:
+        measured = rates.get(topic.name)
+        return UNKNOWN if measured is None else rate(measured.messages_per_s)
 
-def problem_lines(
-    problems: Sequence[ClassifiedPartition], stalls: Stalls | None = None, *, is_coloured: bool
-) -> Iterator[str]:
-    """Yield a table with one row per unhealthy partition."""
-    return partition_table(problems, stalls, is_coloured=is_coloured)
+    def bytes_text(topic: Topic) -> str:
+        if (measured := rates.get(topic.name)) is None:
+            return UNKNOWN
+        amount, method = measured.bytes_per_s, measured.bytes_method
+        return plain(bytes_cell(None if amount is None or method is None else BytesRate(amount, method)))
+
+    return [
+        Column("MSG/S", "rates.messages_per_s", messages_text, is_right=True),
+        Column("BYTES/S", "rates.bytes_per_s", bytes_text, is_right=True),
+    ]
 
 
 def describe_lines(

@@ -29,13 +29,14 @@ class Reader:
     """A fake group reader that returns the sample groups."""
 
     faults: tuple[ReadFailure, ...] = ()
+    gaps: tuple[ReadFailure, ...] = ()
     known = view().by_name
     unloaded: frozenset[str] = frozenset()
     watched_s: float | None = None
 
     def __init__(self, pool: object, snapshot: object, *, timeout_s: float, **_: object) -> None: ...
 
-    async def list_all(self) -> dict[str, GroupListing]:
+    async def list_patiently(self) -> dict[str, GroupListing]:
         return dict(self.known)
 
     async def search(self, names: Sequence[str]) -> ListedGroups:

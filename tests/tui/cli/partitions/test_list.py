@@ -106,7 +106,7 @@ async def test_streamed_table_equals_the_short_one(
 ) -> None:
     await list_partitions(TARGET, PartitionFilter())
     short = capsys.readouterr().out
-    monkeypatch.setattr(listing, "MAX_FITTED_ROWS", 1)
+    monkeypatch.setattr(printer, "MAX_FITTED_ROWS", 1)
     await list_partitions(TARGET, PartitionFilter())
     assert capsys.readouterr().out == short
 
@@ -115,7 +115,7 @@ async def test_streamed_table_equals_the_short_one(
 async def test_memory_does_not_grow_with_the_output(
     output: dict[str, bool], serve: Serve, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(listing, "MAX_FITTED_ROWS", 10)
+    monkeypatch.setattr(printer, "MAX_FITTED_ROWS", 10)
     table, peaks = rows(*[FULL] * 100), []
     for count in (10, 10, 60):  # The first run imports modules.
         serve(replace(CLUSTER, topics=TopicMap.of(Topic(f"t{n}", None, False, table) for n in range(count))))
