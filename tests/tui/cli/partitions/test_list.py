@@ -20,6 +20,7 @@ from ktui.adapters.cluster.partition_states import State
 from ktui.adapters.cluster.topics import Topic, TopicMap
 from ktui.tui.cli.partitions import commands, listing
 from ktui.tui.cli.partitions.listing import PartitionFilter, list_partitions
+from ktui.tui.cli.reports import printer
 from ktui.tui.text.partition_states import STATE_TEXTS
 from tests.tui.cli.topics.topic_stage import FULL, SNAPSHOT, rows
 
