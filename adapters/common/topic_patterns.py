@@ -1,30 +1,24 @@
-"""Matches topic names against the patterns in profiles, which use the wildcards * and ?."""
+"""Matches topic names against patterns with a shell's wildcards, for profiles and commands alike."""
 
 from __future__ import annotations
 
-import re
-from functools import lru_cache
+from fnmatch import fnmatchcase
 from typing import Final
 
 _MAX_OPTIONAL_WILDCARDS: Final = 4
 
 
-def matches(pattern: str, topic: str) -> bool:
-    """Return whether a topic matches a pattern. Case is ignored, so that guards cannot be bypassed by case."""
-    return _compile_pattern(pattern).fullmatch(topic) is not None
+def matches(pattern: str, topic: str, *, ignore_case: bool = True) -> bool:
+    """Return whether a topic matches a pattern with `*`, `?` or `[12]`.
+
+    Case is ignored by default, so that guards cannot be bypassed by case.
+    """
+    return fnmatchcase(topic.lower(), pattern.lower()) if ignore_case else fnmatchcase(topic, pattern)
 
 
-@lru_cache(maxsize=256)
-def _compile_pattern(pattern: str) -> re.Pattern[str]:
-    """Translate a wildcard pattern to a case-insensitive regular expression."""
-    first, *rest = (
-        "".join("." if char == "?" else re.escape(char) for char in part) for part in pattern.split("*")
-    )
-    # Match each part between two stars atomically. With backtracking, twenty stars would take hours.
-    between = "".join(f"(?>.*?{part})" for part in rest[:-1])
-    return re.compile(
-        "".join((first, between, *(f".*{part}" for part in rest[-1:]))), re.DOTALL | re.IGNORECASE
-    )
+def is_pattern(word: str) -> bool:
+    """Return whether the text contains a wildcard, which no topic name can."""
+    return "*" in word or "?" in word or "[" in word
 
 
 def matches_as_regex(pattern: str, topic: str) -> bool:

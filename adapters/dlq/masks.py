@@ -104,7 +104,10 @@ class DeadLetterMasks(Masks):
 
 
 def _is_unmasked(name: str, rules: Sequence[MaskRule]) -> bool:
-    return all(any(matches(pattern, name) for pattern in rule.unmasked_headers) for rule in rules)
+    # A header's name can contain brackets, so they are not wildcards here.
+    return all(
+        any(matches(pattern.replace("[", "[[]"), name) for pattern in rule.unmasked_headers) for rule in rules
+    )
 
 
 def _quotes(header: bytes, values: Sequence[str]) -> bool:

@@ -24,6 +24,7 @@ from ktui.adapters.client.requests.metadata.request import fetch_metadata
 from ktui.adapters.common.errors import AdapterError, ConfigError
 from ktui.adapters.common.request_errors import kafka_error
 from ktui.adapters.common.steps import run_steps
+from ktui.adapters.common.topic_patterns import is_pattern
 from ktui.adapters.records.reading.context import TailContext
 from ktui.adapters.records.reading.delivery import deliver_records
 from ktui.adapters.records.reading.engine import TailEngine
@@ -43,7 +44,6 @@ from ktui.adapters.records.search.context import SearchContext
 from ktui.adapters.records.search.topics import (
     MAX_FOLLOWED_TOPICS,
     NoMatchingTopicsError,
-    is_pattern,
     match_topics,
     split_topic_list,
 )

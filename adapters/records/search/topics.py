@@ -6,7 +6,7 @@ from collections.abc import Iterable
 from typing import Final
 
 from ktui.adapters.common.errors import ConfigError
-from ktui.adapters.common.topic_patterns import matches
+from ktui.adapters.common.topic_patterns import is_pattern, matches
 
 MAX_SEARCH_TOPICS: Final = 500
 MAX_FOLLOWED_TOPICS: Final = 50
@@ -16,11 +16,6 @@ MAX_FOLLOWED_TOPICS: Final = 50
 def is_multi_topic(text: str) -> bool:
     """Return whether the text is a list or pattern. A topic name cannot contain a comma or a wildcard."""
     return "," in text or is_pattern(text)
-
-
-def is_pattern(word: str) -> bool:
-    """Return whether the text contains a `*` or `?` wildcard."""
-    return "*" in word or "?" in word
 
 
 def split_topic_list(text: str) -> list[str]:

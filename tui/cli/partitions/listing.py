@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Iterator, Sequence
-from fnmatch import fnmatchcase
 from typing import Final, NamedTuple
 
 from ktui.adapters.client.connections.blocking.policy import Role
@@ -14,6 +13,7 @@ from ktui.adapters.cluster.partitions import Column, column
 from ktui.adapters.cluster.problems.stalls import Stalls
 from ktui.adapters.cluster.replica_sets import lookup_replicas
 from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.common.topic_patterns import is_pattern, matches
 from ktui.adapters.live.oneshot import open_cluster
 from ktui.adapters.polling.scope import WHOLE_CLUSTER
 from ktui.tui.cli.cluster.partition_table import (
@@ -74,11 +74,16 @@ async def list_partitions(
     return code or (ExitCode.REFUSED if errors else ExitCode.DONE)
 
 
+def _selects(word: str, topic: Topic) -> bool:
+    """Return whether the word is the topic's exact name, or a pattern that matches it."""
+    return matches(word, topic.name) if is_pattern(word) else word == topic.name
+
+
 def _select_topics(snapshot: ClusterSnapshot, patterns: Collection[str]) -> list[Topic]:
     return [
         topic
         for topic in snapshot.topics
-        if not patterns or any(fnmatchcase(topic.name, pattern) for pattern in patterns)
+        if not patterns or any(_selects(pattern, topic) for pattern in patterns)
     ]
 
 
@@ -100,7 +105,7 @@ def _missing_name_errors(
     snapshot: ClusterSnapshot, topics: Sequence[Topic], wanted: PartitionFilter
 ) -> Iterator[str]:
     """Yield an error for each topic or broker that does not exist, so that a typo does not look like no partitions."""
-    if missing := [each for each in wanted.topics if not any(fnmatchcase(one.name, each) for one in topics)]:
+    if missing := [each for each in wanted.topics if not any(_selects(each, one) for one in topics)]:
         from ktui.tui.cli.missing_names import missing_messages
 
         yield from missing_messages("Topic", missing, [topic.name for topic in snapshot.topics])
