@@ -19,6 +19,7 @@ _MIN_TAGGED_WORD: Final = 3
 """A Protobuf tag and a fitting length are evidence too, so a shorter word is enough after them."""
 _CERTAIN_WORD: Final = 10
 """The length of a word that practically never occurs in random bytes."""
+_MAX_SEPARATORS: Final = 4
 SCALAR_SIZES: Final = (4, 8, 16)
 _EXAMINED_BYTES: Final = 256
 _NEEDS_CARE: Final = re.compile(r"[^ -\[\]-~]|\A | \Z")
@@ -41,10 +42,17 @@ def is_mostly_printable(key: bytes, *, is_among_text: bool = False) -> bool:
     if longest >= _CERTAIN_WORD or _TERMINATED.fullmatch(text) or _starts_with_string(payload):
         return True
     if could_be_scalar:
-        return False
+        return is_joined_text(key)
     if "\ufffd" not in text:  # Random bytes are rarely valid UTF-8.
         return longest >= _MIN_WORD or 2 * sum(map(str.isprintable, text)) > max(len(text), 2)
     return longest >= _MIN_WORD and 3 * sum(words) >= 2 * len(text)
+
+
+def is_joined_text(data: bytes) -> bool:
+    """Return whether data that has the size of a UUID is text with a few separators. No standard UUID is."""
+    if len(data) != 16 or "\ufffd" in (text := data.decode("utf-8", "replace")):
+        return False
+    return sum(map(len, _WORD.findall(text))) + text.count(" ") >= len(text) - _MAX_SEPARATORS
 
 
 def has_certain_word(key: bytes) -> bool:

@@ -18,7 +18,7 @@ from ktui.adapters.common.decoded_text import DecodedText, RecordPart, TextForm
 from ktui.adapters.common.exact_json import parse_json_last_wins
 from ktui.adapters.common.formats import format_limit
 from ktui.adapters.common.schema_ids import has_schema_prefix
-from ktui.adapters.records.decoding.binary_keys import is_mostly_printable, read_binary
+from ktui.adapters.records.decoding.binary_keys import is_joined_text, is_mostly_printable, read_binary
 from ktui.adapters.records.decoding.connect_json import ENVELOPE_START, unwrap_envelope
 from ktui.adapters.records.decoding.plain import read_as, read_plain
 from ktui.adapters.records.decoding.windows import Window, split_window
@@ -99,7 +99,7 @@ def read_format(
 def read_scalar(data: bytes) -> DecodedText | None:
     """Decode binary data that has the size of an integer, a double or a UUID. Return None for other data."""
     form = _SCALAR_FORMS.get(len(data))
-    if form is None or is_text(data):
+    if form is None or is_text(data) or is_joined_text(data):
         return None
     if form is TextForm.UUID and data.startswith(b"\0\0") and has_schema_prefix(data):
         return None

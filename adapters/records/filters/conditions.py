@@ -14,8 +14,8 @@ from typing import ClassVar, Final, NamedTuple, Protocol
 
 from ktui.adapters.common.decoded_text import DecodedText, TextForm
 from ktui.adapters.parsing.json_fields import ABSENT, Expression, try_parse_json
-from ktui.adapters.parsing.safe_regex import safe_search
 from ktui.adapters.records.decoding.binary_keys import in_hex, is_undecoded
+from ktui.adapters.records.filters.json_escapes import search_with_escapes
 from ktui.adapters.records.filters.needles import encode_length, regex_needles
 from ktui.adapters.records.filters.notation import uses_byte_notation, whole_number_pattern
 from ktui.adapters.records.filters.traces import extract_traces, is_same_trace_id
@@ -123,7 +123,7 @@ class KeyMatches:
         if is_match is None:
             if len(self.known) >= _MAX_CACHED_KEYS:
                 self.known.clear()
-            is_match = self.known[key] = safe_search(self.pattern, _decode_utf8(key))
+            is_match = self.known[key] = search_with_escapes(self.pattern, _decode_utf8(key))
         return is_match
 
 
@@ -176,18 +176,24 @@ class ValueContains(_Contains):
 
 @frozen
 class ValueMatches:
-    """A condition that a regular expression matches in the value, decoded as UTF-8."""
+    """A condition that a regular expression matches in the value, decoded as UTF-8, which contains `part`."""
 
     pattern: re.Pattern[str]
+    part: bytes = b""
 
     @property
     def needles(self) -> tuple[bytes, ...]:
         """Return the literal bytes that every match of the pattern contains, if any."""
-        return regex_needles(self.pattern)
+        return (self.part,) if self.part else ()
 
     def holds(self, record: RecordContents) -> bool:
         """Return whether the pattern matches in the record's value."""
-        return record.value is not None and safe_search(self.pattern, _decode_utf8(record.value))
+        value = record.value
+        return (
+            value is not None
+            and self.part in value
+            and search_with_escapes(self.pattern, _decode_utf8(value))
+        )
 
 
 @frozen
@@ -213,7 +219,7 @@ class AnyMatches(AnyContains):
     def holds(self, record: RecordContents) -> bool:
         """Return whether the pattern matches in the record's key, value or any header value."""
         return any(
-            data is not None and self.part in data and safe_search(self.pattern, _decode_utf8(data))
+            data is not None and self.part in data and search_with_escapes(self.pattern, _decode_utf8(data))
             for data in (record.key, record.value, *(value for _, value in record.headers))
         )
 
@@ -270,20 +276,23 @@ class HeaderContains:
 
 @frozen
 class HeaderMatches:
-    """A condition that a regular expression matches in the named header, decoded as UTF-8."""
+    """A condition that a regular expression matches in the named header, decoded as UTF-8, which contains `part`."""
 
     name: str
     pattern: re.Pattern[str]
+    part: bytes = b""
 
     @property
     def needles(self) -> tuple[bytes, ...]:
         """Return the bytes that every matching record contains: the header name and the pattern's literal text."""
-        return tuple(part for part in (_encode_utf8(self.name), *regex_needles(self.pattern)) if part)
+        return tuple(part for part in (_encode_utf8(self.name), self.part) if part)
 
     def holds(self, record: RecordContents) -> bool:
         """Return whether the pattern matches in a header with this name."""
         values = (value for name, value in record.headers if name == self.name and value is not None)
-        return any(safe_search(self.pattern, _decode_utf8(value)) for value in values)
+        return any(
+            self.part in value and search_with_escapes(self.pattern, _decode_utf8(value)) for value in values
+        )
 
 
 @frozen

@@ -1,16 +1,16 @@
 """Parsing of a single filter term: a condition on the key, value, a header, the time or a JSON field, or a
 search text.
 
-Texts are also searched for in the escaped forms that JSON libraries write. Many libraries escape non-ASCII
-characters, and PHP also escapes slashes.
+Texts are also searched for in the escaped forms that JSON libraries write.
 """
 
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Iterable
+from collections.abc import Callable
 from datetime import tzinfo
 from enum import Enum, auto
+from functools import partial
 from typing import Final, NamedTuple
 
 from ktui.adapters.parsing.json_field_syntax import (
@@ -30,6 +30,7 @@ from ktui.adapters.parsing.json_fields import (
 )
 from ktui.adapters.records.filters import conditions as c
 from ktui.adapters.records.filters.filter import Filter
+from ktui.adapters.records.filters.json_escapes import escaped_variants
 from ktui.adapters.records.filters.needles import regex_needles
 from ktui.adapters.records.filters.operands import compile_regex, parse_partition_list
 from ktui.adapters.records.filters.scanner import OPERATOR_FOLLOWS, FilterScanner, Operand
@@ -37,8 +38,6 @@ from ktui.adapters.records.filters.traces import parse_trace_id, trace_id_encodi
 from ktui.adapters.records.keys import KeyFormat, key_bytes
 from ktui.adapters.records.timestamps import parse_record_time_ms
 
-_REQUIRED_ESCAPES: Final = {'"': '\\"', "\\": r"\\", "\n": r"\n", "\r": r"\r", "\t": r"\t"}
-_HTML_CHARACTERS: Final = "<>&='"
 _FIELD: Final = re.compile(
     r"(?i:(?P<name>key(?::(?P<form>\w+))?|value|partition|time|headers?\.(?P<header>[^\s=~^*!<>()]+)))"
     + OPERATOR_FOLLOWS
@@ -149,7 +148,7 @@ def parse_term(words: FilterScanner, now: TimeContext) -> Term:
         return _parse_json_pair(words, pair, now)
     if (search := words.take(_REGEX_SEARCH)) is not None:
         pattern = compile_regex(_literal_text(words.read_operand("~", is_pattern=True)))
-        matches = c.AnyMatches(max(regex_needles(pattern), default=b""), pattern)
+        matches = _regex_condition(partial(c.AnyMatches, pattern=pattern), pattern)
         return _make_term(c.Negation(matches) if search[1] else matches)
     quoted = words.read_quoted()
     if quoted is not None:
@@ -331,28 +330,34 @@ def _value_condition(operator: str, operand: Operand) -> c.Condition:
     """Build the condition for a `value` term."""
     text = _literal_text(operand)
     if operator == "~":
-        return c.ValueMatches(compile_regex(text))
+        pattern = compile_regex(text)
+        return _regex_condition(partial(c.ValueMatches, pattern), pattern)
     if operator == "*=":
         return _substring_condition(c.ValueContains, text)
     return c.ValueIs(None if _is_null(operand) else _encode_utf8(text))
 
 
-def _substring_condition(condition: type[c.AnyContains | c.ValueContains], text: str) -> c.Condition:
+def _substring_condition(condition: Callable[[bytes], c.Condition], text: str) -> c.Condition:
     """Build a condition that matches the text or any of its JSON-escaped variants."""
     forms = tuple(condition(_encode_utf8(variant)) for variant in escaped_variants(text))
     return forms[0] if len(forms) == 1 else c.AnyOf(forms)
+
+
+def _regex_condition(condition: Callable[[bytes], c.Condition], pattern: re.Pattern[str]) -> c.Condition:
+    """Build a condition for each way in which JSON may store the text that every match of the pattern contains."""
+    literal = max(regex_needles(pattern), default=b"")
+    return _substring_condition(condition, literal.decode("utf-8", "surrogateescape"))
 
 
 def _header_condition(name: str, operator: str, operand: Operand) -> c.Condition:
     """Build the condition for a `header.NAME` term that has an operator."""
     text = _literal_text(operand)
     if operator == "~":
-        return c.HeaderMatches(name, compile_regex(text))
-    return (
-        c.HeaderContains(name, _encode_utf8(text))
-        if operator == "*="
-        else c.HeaderIs(name, _encode_utf8(text))
-    )
+        pattern = compile_regex(text)
+        return _regex_condition(partial(c.HeaderMatches, name, pattern), pattern)
+    if operator == "*=":
+        return _substring_condition(partial(c.HeaderContains, name), text)
+    return c.HeaderIs(name, _encode_utf8(text))
 
 
 def _parse_path(scanner: FilterScanner, text: str) -> FieldPath:
@@ -446,44 +451,3 @@ def _unescaped_text(operand: Operand) -> str:
 
 def _encode_utf8(text: str) -> bytes:
     return text.encode("utf-8", "surrogateescape")
-
-
-def escaped_variants(text: str) -> Iterable[str]:
-    """Return the text followed by each distinct way that common JSON libraries escape it."""
-    escapers = (
-        str,
-        _make_escaper(_REQUIRED_ESCAPES),
-        _make_escaper(_REQUIRED_ESCAPES, numbers="04x"),  # Python, and many others
-        _make_escaper({**_REQUIRED_ESCAPES, "/": r"\/"}, numbers="04x"),  # PHP
-        _make_escaper(
-            {**_REQUIRED_ESCAPES, **{char: f"\\u{ord(char):04x}" for char in _HTML_CHARACTERS}}
-        ),  # Gson
-        _make_escaper(
-            {"\\": r"\\", **{char: f"\\u{ord(char):04X}" for char in "\"<>&'+`"}}, numbers="04X"
-        ),  # .NET
-    )
-    return dict.fromkeys(escape(text) for escape in escapers)
-
-
-def _make_escaper(replacements: dict[str, str], *, numbers: str = "") -> Callable[[str], str]:
-    """Create a function that escapes text with the given replacements.
-
-    `numbers` is the format spec for escapes of non-ASCII characters. If it is empty, they are not escaped.
-    """
-
-    def write(text: str) -> str:
-        return "".join(replacements.get(char) or _escape_non_ascii(char, numbers) for char in text)
-
-    return write
-
-
-def _escape_non_ascii(char: str, numbers: str) -> str:
-    """Return the JSON Unicode escape of a non-ASCII character, or the character itself if it is ASCII or
-    `numbers` is empty.
-    """
-    if char.isascii() or not numbers:
-        return char
-    units = char.encode("utf-16-be", "surrogatepass")
-    return "".join(
-        f"\\u{int.from_bytes(units[index : index + 2], 'big'):{numbers}}" for index in range(0, len(units), 2)
-    )

@@ -82,7 +82,7 @@ class TypedKey:
     def __init__(self, typed: bytes) -> None:
         self.typed = typed
         original = typed.decode("utf-8", "surrogateescape")
-        text = _ESCAPE.sub(_unescape, original)
+        text = unescape_characters(original)
         self.texts = {original, text}
         self.has_escapes = text != original
         source = text if (parsed := parse_key(original)) is original else original
@@ -189,6 +189,11 @@ def _sorted_json(content: object) -> str:
 def _underlying(reading: DecodedText) -> DecodedText:
     assert reading.underlying is not None
     return replace(reading, text=reading.underlying(), underlying=None)
+
+
+def unescape_characters(printed: str) -> str:
+    r"""Return text with the characters in place of the escapes that a terminal shows, such as `\x0a`."""
+    return _ESCAPE.sub(_unescape, printed)
 
 
 def _unescape(escape: re.Match[str]) -> str:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from collections.abc import Callable
 from dataclasses import replace
 from functools import partial
 from typing import Final
@@ -16,6 +17,7 @@ from ktui.adapters.records.decoding.plain import read_plain
 from ktui.adapters.records.decoding.stray_bytes import has_stray_bytes, repair_json
 from ktui.adapters.records.filters import conditions as c
 from ktui.adapters.records.keys import KeyFormat
+from ktui.adapters.records.matching.byte_notations import ByteNotations
 from ktui.adapters.records.matching.fields import FieldTest
 from ktui.adapters.records.matching.key_test import KeyTest
 from ktui.adapters.records.matching.part_reader import PartReader
@@ -23,6 +25,7 @@ from ktui.adapters.records.matching.part_reader import PartReader
 _SCALAR_TEXT: Final = re.compile(rb"[-+.0-9a-f]+")
 """Part of a number or a UUID."""
 _NUMBER: Final = re.compile(rb"[-+.0-9e]+")
+_Test = Callable[[c.RecordContents], bool]
 
 
 class ConditionRewriter:
@@ -34,7 +37,13 @@ class ConditionRewriter:
         self.key_tests: list[KeyTest] = []
         self.fields: list[FieldTest] = []
         self.tests_keys = self.tests_values = self.seeks_number = self.seeks_binary_header = False
+        self.spelled: list[bytes] = []
+        """The bytes that conditions spell in another notation, and that a batch of text may have too."""
+        self.spelled_in_values: list[bytes] = []
+        """The same for binary values."""
         self._documents: tuple[c.RecordContents | None, list[object]] = (None, [])
+        self._reading: DecodedText | None = None
+        """The decoded value from which `_documents` were parsed."""
 
     def rewrite(self, condition: c.Condition) -> c.Condition:
         """Return the condition that also matches the displayed text."""
@@ -58,24 +67,53 @@ class ConditionRewriter:
                 return self._rewrite_key(condition, raw, b"")
             case c.ValueIs(bytes()) | c.ValueContains() | c.ValueMatches():
                 self.tests_values = True
-                return c.DisplayedCondition(condition, partial(self._test_value, raw), condition.needles)
+                holds = self._with_notations(raw, partial(self._test_value, raw))
+                return c.DisplayedCondition(condition, holds, condition.needles)
             case c.AnyContains(text):
                 self.tests_keys = self.tests_values = True
                 self.key_tests.append(keys := KeyTest(raw, self._keys))
                 self.seeks_binary_header |= self._detects_headers and bool(_SCALAR_TEXT.fullmatch(text))
                 self.seeks_number |= bool(_NUMBER.fullmatch(text))
-                return c.DisplayedCondition(
-                    condition, partial(self._test_anywhere, raw, keys), condition.needles
-                )
+                holds = self._with_notations(raw, partial(self._test_anywhere, raw, keys), keys)
+                return c.DisplayedCondition(condition, holds, condition.needles)
             case c.JsonCondition(expression):
                 self.tests_values = True
                 self.fields.append(FieldTest(expression))
                 return replace(raw, as_displayed=partial(self._test_field, raw, self.fields[-1]))
-            case c.HeaderIs(_, text) | c.HeaderContains(_, text) if not _SCALAR_TEXT.fullmatch(text):
-                return condition
-            case c.HeaderIs(name) | c.HeaderContains(name) | c.HeaderMatches(name) if self._detects_headers:
-                return c.DisplayedCondition(raw, partial(self._test_header, raw), c.HasHeader(name).needles)
+            case c.HeaderIs() | c.HeaderContains() | c.HeaderMatches():
+                return self._rewrite_header(raw)
         return condition
+
+    def _rewrite_header(self, raw: c.HeaderIs | c.HeaderContains | c.HeaderMatches) -> c.Condition:
+        text = raw.value if isinstance(raw, c.HeaderIs) else raw.part
+        may_be_scalar = isinstance(raw, c.HeaderMatches) or _SCALAR_TEXT.fullmatch(text)
+        if self._detects_headers and may_be_scalar:
+            holds = self._with_notations(raw, partial(self._test_header, raw))
+            return c.DisplayedCondition(raw, holds, c.HasHeader(raw.name).needles)
+        return c.DisplayedCondition(raw, self._with_notations(raw, raw.holds), raw.needles)
+
+    def _with_notations(self, raw: c.Condition, holds: _Test, keys: KeyTest | None = None) -> _Test:
+        """Extend a test of values or headers to the bytes that its text spells, if there are any."""
+        name = raw.name if isinstance(raw, c.HeaderIs | c.HeaderContains | c.HeaderMatches) else None
+        in_value = ByteNotations(raw, self._values.form if name is None else DataFormat.TEXT)
+        in_headers = ByteNotations(raw, DataFormat.TEXT)
+        tests_headers = bool(in_headers.needles) and (name is not None or keys is not None)
+        self.spelled += in_headers.needles if tests_headers else in_value.unescaped
+        self.spelled_in_values += in_value.needles if name is None else ()
+
+        def has_bytes(record: c.RecordContents) -> bool:
+            if name is None and in_value.match(record.value, self._values.read(record)):
+                return True
+            headers = record.headers if tests_headers else ()
+            return any(in_headers.match(value) for each, value in headers if name in (None, each))
+
+        def holds_in_any_notation(record: c.RecordContents) -> bool:
+            is_match = holds(record) or has_bytes(record)
+            if is_match and keys is not None:
+                keys.has_matched = True
+            return is_match
+
+        return holds_in_any_notation if in_value.needles else holds
 
     def _rewrite_key(self, condition: c.Condition, raw: c.Condition, text: bytes) -> c.Condition:
         self.key_conditions.append(raw)
@@ -85,6 +123,7 @@ class ConditionRewriter:
 
     def _test_keys(self, condition: c.Condition, test: KeyTest) -> c.Condition:
         self.key_tests.append(test)
+        self.spelled += test.notations.unescaped
         is_opaque = (test.decodes and self._keys.has_file) or (
             test.typed is not None and test.typed.has_escapes
         )
@@ -93,14 +132,6 @@ class ConditionRewriter:
     def _test_value(self, raw: c.Condition, record: c.RecordContents) -> bool:
         reading = self._values.read(record)
         if reading is None:
-            # The command line prints undecodable values in hexadecimal.
-            is_hex = (
-                self._values.is_interpreting
-                and isinstance(raw, c.ValueIs)
-                and (raw.value or b"")[:2] == b"0x"
-            )
-            if is_hex and record.value and not is_text(record.value):
-                return raw.holds(c.PartialRecord(None, f"0x{record.value.hex()}".encode()))
             if record.value and not record.value.isascii() and has_stray_bytes(record.value):
                 return raw.holds(record) or c.holds_for_value(raw, read_plain(record.value))
             return raw.holds(record)
@@ -138,12 +169,13 @@ class ConditionRewriter:
             documents = test.with_hidden_views(documents, reading)
         if documents and self._values.envelope is not None:
             documents = test.with_stored_payload(documents)
-        return bool(documents) and test.holds(documents)
+        return bool(documents) and test.holds(documents, record.value or b"", self._reading)
 
     def _parse(self, raw: c.JsonCondition, record: c.RecordContents) -> list[object]:
         """Return the value's JSON as displayed, and then the envelopes to which `.payload` paths refer."""
         values = self._values
         reading = values.read(record) if values.is_interpreting or values.has_schemas else None
+        self._reading = reading
         if reading is not None:
             document = try_parse_json(as_json(reading))
             is_wrapped = reading.is_by_schema and isinstance(document, str) and document.startswith("{")

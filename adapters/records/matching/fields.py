@@ -22,6 +22,7 @@ from ktui.adapters.parsing.json_fields import (
     WildcardStep,
     try_parse_json,
 )
+from ktui.adapters.records.matching.bytes_fields import BytesFieldTest
 
 _MAX_EXAMINED_VALUES: Final = 20
 _MAX_PATHS_PER_VALUE: Final = 200
@@ -41,6 +42,7 @@ class FieldTest:
             isinstance(expression, FieldRegexMatch) and expression.is_opposite
         )
         self._find = expression.holds if isinstance(expression, FieldExists) else expression.find
+        self._bytes = BytesFieldTest.of(expression)
         self._examined = self._uncompared = 0
         self._last_uncompared: Sequence[object] = ()
         self.is_present = self._is_comparable = self._has_envelope = False
@@ -51,7 +53,7 @@ class FieldTest:
         self._paths: dict[tuple[str, ...], bool] = {}
         """The paths in the first values, and whether each held a string of JSON."""
 
-    def holds(self, documents: Sequence[object]) -> bool:
+    def holds(self, documents: Sequence[object], stored: bytes, reading: DecodedText | None) -> bool:
         """Test the views of one value: as displayed, and then inside its Connect envelope if it has one."""
         views = documents
         if len(documents) > 1 and self._path.steps:
@@ -64,6 +66,9 @@ class FieldTest:
                 self._is_comparable |= self.is_present
                 return not self._is_negative
             is_uncompared &= outcome is None
+        if reading is not None and self._bytes is not None and self._bytes.holds(views, stored, reading):
+            self._is_comparable = True
+            return not self._is_negative
         # A record is tested again if another condition had to wait.
         if is_uncompared and documents is not self._last_uncompared:
             self._uncompared += 1

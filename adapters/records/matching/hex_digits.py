@@ -1,13 +1,15 @@
-"""Compares typed hexadecimal digits with the bytes of keys, whichever of the three notations displays them."""
+"""Compares typed hexadecimal digits with the stored bytes, whichever notation displays them."""
 
 from __future__ import annotations
 
 import re
 from functools import cached_property
 from typing import Final
+from uuid import UUID
 
 from ktui.adapters.common.data_formats import DataFormat
 from ktui.adapters.common.decoded_text import DecodedText, TextForm
+from ktui.adapters.parsing.safe_regex import safe_search
 from ktui.adapters.records.decoding.formats import is_text
 from ktui.adapters.records.decoding.windows import split_window
 from ktui.adapters.records.filters import conditions as c
@@ -20,6 +22,8 @@ _PREFIX: Final = re.compile(rb"\b0x")
 _ELLIPSIS: Final = "…"
 """The console's table shows this for the start, the middle or the end of a key, and the user may copy the rest."""
 _TERM: Final = re.compile(rb"[-: ]*[0-9a-f][-:0-9a-f ]*")
+_NOT_LITERAL: Final = re.compile(rb"\\.|\[[^]]*\]|\{[^}]*\}")
+_RUN: Final = re.compile(rb"(?:0x)?[0-9A-Fa-f]+(?:[-: ][0-9A-Fa-f]+)*")
 
 
 class HexDigits:
@@ -28,42 +32,60 @@ class HexDigits:
     They select a key only if `is_requested` is true. Otherwise, a key that displays them puts a miss in doubt.
     """
 
-    def __init__(self, condition: c.Condition, term: str, form: DataFormat, *, has_prefix: bool) -> None:
-        self._parts = [part for part in term.split(_ELLIPSIS) if part]
+    def __init__(
+        self,
+        condition: c.Condition,
+        term: str,
+        form: DataFormat,
+        *,
+        has_prefix: bool,
+        pattern: re.Pattern[str] | None = None,
+    ) -> None:
+        """Keep the digits in `term`. With a `pattern`, they are only its literal part, and the pattern decides."""
+        self._parts = [part for part in term.split(_ELLIPSIS) if part] or [""]
         self.digits = "".join(self._parts)
+        self._pattern, self._has_prefix = pattern, has_prefix
+        self._is_required = pattern is None or bool(_literal(condition))
         digits, lacks_start = self.digits.encode(), term.startswith(_ELLIPSIS)
         self.is_prefix = isinstance(condition, c.KeyStarts) and not lacks_start
         # The table cuts a key between any two digits.
         is_aligned = len(digits) % 2 == 0 and len(self._parts) == 1 and term.count(_ELLIPSIS) < 2
-        self._bytes = bytes.fromhex(self.digits) if is_aligned and len(digits) < MIN_RARE_DIGITS else None
+        self.whole = bytes.fromhex(self.digits) if is_aligned and pattern is None else b""
+        """The bytes that the digits spell, unless some digits are left out."""
         self._is_hex_format = form is DataFormat.HEX
         is_bare = isinstance(condition, c.AnyContains)
         self._is_explicit = has_prefix and not is_bare
-        # A bare word such as 0x1f is more likely meant for a value.
+        # A bare word such as 0x1f is more likely meant as text.
         is_meant = has_prefix and (not is_bare or lacks_start or len(digits) >= MIN_RARE_DIGITS)
-        self.is_requested = not isinstance(condition, c.KeyIs) and (
-            self._is_hex_format or is_meant or is_hash(digits)
-        )
+        self.is_evident = self._is_hex_format or is_meant or is_hash(digits)
+        """Whether the user means hexadecimal digits, and not a word or a number."""
+        self.is_requested = self.is_evident and not isinstance(condition, c.KeyIs)
 
     @staticmethod
     def of(condition: c.Condition, form: DataFormat) -> HexDigits | None:
         """Return the digits of a condition, or None if it has other characters, or too few digits to matter."""
+        pattern = None
         match condition:
-            case c.AnyMatches():
-                return None
-            case c.KeyStarts(text) | c.KeyContains(text) | c.AnyContains(text):
+            case c.KeyMatches() | c.ValueMatches() | c.HeaderMatches() | c.AnyMatches():
+                text = condition.pattern.pattern.encode("utf-8", "surrogateescape")
+                if not _TERM.fullmatch(_PREFIX.sub(b"", text.lower()).replace(_ELLIPSIS.encode(), b"")):
+                    pattern = condition.pattern
+                    runs = _RUN.findall(_NOT_LITERAL.sub(b".", text))
+                    text = _literal(condition) or max(runs, key=len, default=b"")
+            case c.KeyStarts(text) | c.KeyContains(text) | c.AnyContains(text) | c.ValueContains(text):
                 pass
-            case c.KeyIs(bytes() as text, KeyFormat.TEXT):
+            case c.KeyIs(bytes() as text, KeyFormat.TEXT) | c.ValueIs(bytes() as text):
                 pass
-            case c.KeyMatches(pattern):
-                text = pattern.pattern.encode("utf-8", "surrogateescape")
+            case c.HeaderIs(_, text) | c.HeaderContains(_, text):
+                pass
             case _:
                 return None
         term, prefixes = _PREFIX.subn(b"", text.lower())
-        if not _TERM.fullmatch(term.replace(_ELLIPSIS.encode(), b"")):
+        if (term or pattern is None) and not _TERM.fullmatch(term.replace(_ELLIPSIS.encode(), b"")):
             return None
-        found = HexDigits(condition, term.translate(None, b"-: ").decode(), form, has_prefix=prefixes > 0)
-        return found if found.is_requested or len(found.digits) >= MIN_RARE_DIGITS else None
+        digits = term.translate(None, b"-: ").decode()
+        found = HexDigits(condition, digits, form, has_prefix=prefixes > 0, pattern=pattern)
+        return found if found.is_evident or len(found.digits) >= MIN_RARE_DIGITS else None
 
     @property
     def search(self) -> str:
@@ -73,14 +95,18 @@ class HexDigits:
     @cached_property
     def needles(self) -> list[bytes]:
         """Return byte strings of which a key with these digits contains one. The first digit can be half a byte."""
-        part = max(self._parts, key=len)
+        part = max(self._parts, key=len) if self._is_required else ""
         wholes = (part,) if self.is_prefix and part == self._parts[0] else (part, part[1:])
         return [bytes.fromhex(each[: len(each) // 2 * 2]) for each in wholes]
 
     def occur_in(self, key: bytes) -> bool:
-        if self._bytes is not None and not self.is_prefix:
+        if self._pattern is not None:
+            return any(
+                safe_search(self._pattern, text) for text in self._notations(self._pattern.pattern, key)
+            )
+        if self.whole and len(self.digits) < MIN_RARE_DIGITS and not self.is_prefix:
             # A byte or two mean just that. Half of each of two neighbors would match in most keys.
-            return self._bytes in key
+            return self.whole in key
         rest = key.hex()
         if self.is_prefix and not rest.startswith(self._parts[0]):
             return False
@@ -89,6 +115,18 @@ class HexDigits:
             if not found:
                 return False
         return True
+
+    def _notations(self, pattern: str, data: bytes) -> list[str]:
+        """Return the data in each hexadecimal notation that the pattern may be written for."""
+        digits = data.hex()
+        if self._is_required and self.digits not in digits:
+            return []
+        texts = [digits, *(data.hex(separator) for separator in " :-" if separator in pattern)]
+        if len(data) == 16 and "-" in pattern:
+            texts.append(str(UUID(bytes=data)))
+        if not pattern.islower():
+            texts += [text.upper() for text in texts]
+        return [f"0x{text}" for text in texts] if self._has_prefix else texts
 
     def apply_to(self, key: bytes, reading: DecodedText | None) -> bool:
         """Return whether the digits, which occur in the key, are among those that the user can have seen or meant."""
@@ -102,3 +140,8 @@ class HexDigits:
             return not is_text(key)
         is_bytes = reading is not None and reading.form in (TextForm.HEX, TextForm.UUID) and not is_text(key)
         return is_bytes and (self.is_requested or not (reading and reading.is_escaped))
+
+
+def _literal(condition: c.Condition) -> bytes:
+    """Return the text that every match of a regular expression contains, which may be empty."""
+    return condition.part if isinstance(condition, c.HeaderMatches) else b"".join(condition.needles)

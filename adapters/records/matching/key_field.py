@@ -39,6 +39,6 @@ class KeyFieldTest(FieldTest):
             views = self.with_hidden_views(views, reading)
             if reading.form is TextForm.CONNECT and "payload" in self._path.steps:
                 views += [{"payload": view} for view in views]
-        is_match = self.holds(views)
+        is_match = self.holds(views, key, reading)
         self.fits |= self._is_comparable and self._uncompared == uncompared
         return is_match

@@ -19,6 +19,7 @@ from ktui.adapters.records.filters.notation import uses_byte_notation, whole_num
 from ktui.adapters.records.filters.typed_key import Closeness
 from ktui.adapters.records.key_values import as_number, text_needle
 from ktui.adapters.records.keys import KeyFormat
+from ktui.adapters.records.matching.byte_notations import ByteNotations
 from ktui.adapters.records.matching.hex_digits import MIN_RARE_DIGITS, HexDigits
 from ktui.adapters.records.matching.key_field import KeyFieldTest
 from ktui.adapters.records.matching.key_shortcuts import KeyShortcuts
@@ -59,6 +60,8 @@ class KeyTest:
         self._wrapped = WrappedKey(self.typed) if self.typed else None
         self.uses_notation = self.typed is None and uses_byte_notation(condition)
         self.hex = HexDigits.of(condition, keys.form)
+        self.notations = ByteNotations(condition, keys.form)
+        self._spelled = [*self.notations.needles, *self.notations.as_base64]
         self.with_digits: c.PartialRecord | None = None
         """The first key that displays the typed digits, although hexadecimal was not asked for."""
         # A hash of 16 bytes is displayed like a UUID.
@@ -95,11 +98,18 @@ class KeyTest:
         """Return whether the record's key satisfies the condition. Raises `EvaluationPendingError`."""
         if not (key := record.key):
             return self.condition.holds(record)
-        is_match = self._test(record, key)
+        is_match = self._test(record, key) or (bool(self._spelled) and self._is_spelled(record, key))
         self.has_matched |= is_match
         if self.example is None:
             self.example = c.PartialRecord(key, headers=tuple(record.headers))
         return is_match
+
+    def _is_spelled(self, record: c.RecordContents, key: bytes) -> bool:
+        may_be_compressed = TextForm.MSGPACK in self._keys.forms
+        if not (may_be_compressed or any(map(key.__contains__, self._spelled))):
+            return False
+        is_match = self.notations.match_key(key, self._keys.read(record))
+        return is_match and (self.typed is None or self.matched.accept(record, Closeness.SAME_BYTES))
 
     def _test(self, record: c.RecordContents, key: bytes) -> bool:
         typed = self.typed
@@ -208,6 +218,8 @@ class KeyTest:
         """Return whether a search for text matches the decoded key. Raises `EvaluationPendingError`."""
         key = record.key or b""
         if self.hex is not None and self._has_digits(self.hex, record, key):
+            return True
+        if self._spelled and self._is_spelled(record, key):
             return True
         if self._words and self._keys.forms and not _has_id_header(record):
             if self._keys.is_another_integer(key):

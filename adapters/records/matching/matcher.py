@@ -23,7 +23,8 @@ from ktui.adapters.common.formats import counted
 from ktui.adapters.parsing.json_fields import EvaluationPendingError
 from ktui.adapters.records.decoding.command_reader import CommandReader
 from ktui.adapters.records.decoding.decoder import Decoder
-from ktui.adapters.records.decoding.formats import read_scalar
+from ktui.adapters.records.decoding.formats import is_text, read_scalar
+from ktui.adapters.records.decoding.stray_bytes import is_binary_key
 from ktui.adapters.records.filters.conditions import KeyIs, RecordContents, unwrap
 from ktui.adapters.records.filters.filter import Filter
 from ktui.adapters.records.filters.key_words import key_filter_for
@@ -93,7 +94,10 @@ class DisplayMatcher:
             or rewriter.seeks_binary_header
             or (is_exhaustive and formats.key is DataFormat.AUTO)
         )
-        self._trusts_first_key = is_key_search and not (self.uses_command or self._checks_every_record)
+        self._spelled = list(dict.fromkeys(rewriter.spelled))
+        self._trusts_first_key = is_key_search and not (
+            self.uses_command or self._checks_every_record or self._spelled
+        )
         self.plain_key: re.Pattern[bytes] | None = None
         """While all keys have been plain text, the pattern for a first record that rules out decoding its batch."""
         self._survey = KeySurvey(key_format)
@@ -107,7 +111,7 @@ class DisplayMatcher:
     @property
     def inspects_batches(self) -> bool:
         """Return whether `needs_decoding` still has anything to find out."""
-        return bool(self._readers or self._rewriter.key_tests)
+        return bool(self._readers or self._rewriter.key_tests or self._spelled)
 
     def count_tested(self, records: Sequence[RecordContents]) -> None:
         """Note that the filter has tested these records one by one."""
@@ -136,6 +140,8 @@ class DisplayMatcher:
             self._survey.observe(key)
         if self.uses_command or self._records_to_decode > 0 or (key and self._may_fit_now(key)):
             return True
+        if any(find_last(content, data, start, end) >= 0 for data in self._spelled_bytes(key, value)):
+            return True
         if self._rewriter.tests_values and (
             self._has_schema_values(content, start, end) or self._needs_values(value)
         ):
@@ -148,6 +154,17 @@ class DisplayMatcher:
             return self._needs_formats(key, content, start, end, chunks)
         except AdapterError:
             return True  # The scan reports the damaged batch.
+
+    def _spelled_bytes(self, key: bytes | None, value: bytes | None) -> Iterator[bytes]:
+        """Yield the bytes to seek in a batch that starts with this record. Each takes a pass, which text is spared."""
+        yield from self._spelled
+        if self._rewriter.spelled_in_values and not (value and is_text(value)):
+            yield from self._rewriter.spelled_in_values
+        for test in self._key_tests:
+            if key and test.notations.needles and is_binary_key(key):
+                yield from test.notations.needles
+            elif key and test.notations.as_base64 and b'"payload"' in key:
+                yield from test.notations.as_base64
 
     def _may_fit_now(self, key: bytes) -> bool:
         """Return whether a key of a new shape may have the type that no earlier key had."""

@@ -38,7 +38,7 @@ def test_pairs_of_numbers_are_all_hexadecimal(window):
 
 
 def test_text_stays_readable_at_the_sizes_of_numbers_and_uuids():
-    text = b"eu-x7\x02-ab\x03-" * 3
+    text = b"eu-x7\x02\x04ab\x03\x05" * 3
     keys = [b"\x01%b%d" % (text[:size], n) for size in range(2, 20) for n in range(4)]
     assert {4, 8, 16} <= set(map(len, keys))
     assert {"int32", "int64", "uuid"} <= notations(keys, is_sampled=False)
