@@ -36,7 +36,6 @@ from ktui.adapters.client.confirmation.topics import topic_or_none, undisputed
 from ktui.adapters.client.leaders import LeaderMap
 from ktui.adapters.client.reader import PartitionReader
 from ktui.adapters.client.types import OffsetSpec, TopicDescription
-from ktui.adapters.cluster.topic_names import topic_name_error
 from ktui.adapters.common.concurrency import gather_all
 from ktui.adapters.common.errors import AdapterError, ConfigError, GuardError
 from ktui.adapters.common.formats import counted
@@ -58,7 +57,7 @@ async def back_up_by_name(
     try:  # This lookup trusts the brokers that respond first, and they can be stale together.
         await require_topic(admin, name, topic_id)
     except TopicMissingError:
-        if topic_name_error(name) or topic_or_none(await admin.client.describe_on_all_brokers(name)) is None:
+        if topic_or_none(await admin.client.describe_on_all_brokers(name)) is None:
             raise
     topic = undisputed(await describe_on_all_brokers(admin, name))
     if topic_id is not None and topic.id != topic_id:

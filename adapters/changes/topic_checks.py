@@ -12,7 +12,8 @@ from ktui.adapters.client.doubt import Doubt
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.cluster.topic_ids import topic_id_text
-from ktui.adapters.common.errors import AuthorizationError, RequestError
+from ktui.adapters.cluster.topic_names import impossible_name_error
+from ktui.adapters.common.errors import AuthorizationError, ConfigError, RequestError
 from ktui.adapters.common.request_errors import kafka_error
 
 _PROPAGATION_WAIT: Final = WaitPolicy(wait_s=10.0)
@@ -23,13 +24,24 @@ class TopicMissingError(RequestError):
     """Raised when a topic does not exist, as opposed to one that was recreated or that only some brokers report."""
 
 
+def require_valid_name(name: str) -> None:
+    """Raise ConfigError if no topic can have the name, so that `--if-exists` cannot take it for a missing topic."""
+    if (text := impossible_name_error(name)) is None:
+        return
+    if any(symbol in name for symbol in "*?,|[]()^$+ "):
+        text += " Patterns and lists are not expanded. Name each topic separately."
+    raise ConfigError(text)
+
+
 async def require_topic(
     admin: AdminClient, name: str, topic_id: bytes | None = None, *, allows_dispute: bool = False
 ) -> TopicDescription:
     """Describe a topic that must exist and, if `topic_id` is given, must have that ID.
 
     Raises RequestError if the topic is missing, recreated or disputed, and AuthorizationError without Describe.
+    Raises ConfigError if no topic can have the name.
     """
+    require_valid_name(name)
     topic = await admin.topic(name)
     if topic is None:
         raise _topic_missing_error(name, await admin.client.doubt_about(name))
@@ -71,8 +83,6 @@ def same_topic(name: str, topic_id: bytes | None) -> Precondition[object]:
 
 def _topic_missing_error(name: str, doubt: Doubt | None = None) -> RequestError:
     text = f"Topic {name} does not exist, or you are not authorized to describe it."
-    if any(symbol in name for symbol in "*?,|[]()^$+ "):
-        text += " Patterns and lists are not expanded, so no topic was selected. Name each topic separately."
     text += f" {doubt.sentence}" if doubt else ""
     return TopicMissingError(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "UNKNOWN_TOPIC_OR_PARTITION", text)
 

@@ -33,11 +33,23 @@ def topic_name_error(name: str) -> str | None:
         return f"A topic cannot be named {name!r}."
     if len(name) > MAX_LENGTH:
         return f"The topic name is {len(name)} characters long, but the limit is {MAX_LENGTH}."
+    if name.endswith("\r"):
+        return (
+            "The name ends with a carriage return, as in a list saved on Windows. Remove it with tr -d '\\r'."
+        )
+    if name.startswith("\ufeff"):
+        return "The name starts with a byte-order mark. Save the list as UTF-8 without one."
     illegal = list(dict.fromkeys(_ILLEGAL.findall(name)))
     if illegal:
         examples = " ".join("space" if char == " " else ascii(char) for char in illegal[:5])
         return f"Topic names can contain only ASCII letters, digits, '.', '_' and '-'. Found: {examples}."
     return None
+
+
+def impossible_name_error(name: str, *, typed: str | None = None) -> str | None:
+    """Return `topic_name_error` after the escaped name, or after the text that was `typed` for the name."""
+    reason = topic_name_error(name)
+    return reason and f"{(typed or name)[:MAX_LENGTH]!a} is not a valid topic name. {reason}"
 
 
 def topic_collision_error(name: str, existing: Iterable[str]) -> str | None:

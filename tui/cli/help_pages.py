@@ -67,6 +67,12 @@ class CliCommand(click.Command):
 
                 raise extra_arguments_error(ctx, command_path(ctx), rest)
             self._check_repeats(ctx, typed)
+            if any(
+                "TOPIC" in (param.metavar or "") and ctx.params.get(param.name or "") for param in self.params
+            ):
+                from ktui.tui.cli.topic_arguments import check_topic_arguments
+
+                check_topic_arguments(ctx, command_path(ctx))
         return rest
 
     def _check_repeats(self, ctx: click.Context, args: list[str]) -> None:

@@ -122,9 +122,9 @@ def test_existing_topic_is_compared_with_the_request(report):
     assert "retention.ms=1000" in drifted.text
 
 
-@pytest.mark.parametrize(("name", "warns"), [("ord.*", True), ("orders,others", True), ("gone.v1", False)])
-def test_if_exists_warns_about_a_pattern_or_list(report, name, warns):
-    assert ("not expanded" in report(f"topic delete {name} --confirm {name} --if-exists").text) is warns
+@pytest.mark.parametrize("name", ["ord.*", "orders,others"])
+def test_if_exists_refuses_a_pattern_or_list(report, name):
+    assert "not expanded" in report(f"topic delete {name} --confirm {name} --if-exists", 2).text
 
 
 def test_audit_log_has_the_old_values_except_secrets(report, tmp_path):
