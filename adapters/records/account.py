@@ -383,7 +383,7 @@ def _matching_gaps(view: _Read) -> Iterator[Gap]:
         yield Gap(
             GapKind.UNDECODED, view.spec.topic, "some keys or values could not be compared with the filter"
         )
-    if (inferred := view.evidence.partition) is not None:
+    if view.spec.partitioner is not None and (inferred := view.evidence.partition) is not None:
         skipped = tuple(place.partition for place in view.places if place.partition != inferred)
         reason = f"only partition {inferred}, which was inferred from the key, was read"
         yield Gap(GapKind.INFERRED_PARTITION, view.spec.topic, reason, skipped)

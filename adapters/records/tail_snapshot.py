@@ -58,10 +58,25 @@ class TailProgress:
             estimates.append(size * remaining / total / budget)
         return cls(done, total, max(estimates, default=None), size)
 
+    @classmethod
+    def combined(cls, parts: Sequence[TailProgress]) -> TailProgress:
+        """Add up offsets and known sizes, without an estimate of the remaining time."""
+        size = sum(part.bytes or 0 for part in parts)
+        return cls(sum(part.done for part in parts), sum(part.total for part in parts), None, size)
+
     @property
     def part(self) -> float | None:
         """Return the completed fraction from 0 to 1, or None if there was nothing to read."""
         return min(1.0, self.done / self.total) if self.total else None
+
+
+@frozen
+class KeyCoverage:
+    """The progress of a key search in the key's own partitions, and in the others."""
+
+    own: TailProgress
+    """It includes every partition of a topic in which the key's partition is unknown."""
+    others: TailProgress
 
 
 @dataclass(frozen=True, eq=False)
@@ -139,7 +154,7 @@ class TailSnapshot:
     is_read_through: bool = False
     """Whether every record that existed at the start in the selected partitions has been examined.
 
-    This is False if nothing matched while partitions were skipped because of the partitioner evidence. It is
+    This is False if nothing matched while partitions were skipped because of the spec's partitioner. It is
     derived from `account`.
     """
     topics: tuple[TailSnapshot, ...] = ()
@@ -178,6 +193,20 @@ class TailSnapshot:
         return "about " if self.spec.query.latest_per_key else "at least "
 
     @property
+    def only_partition(self) -> int | None:
+        """Return the search key's partition if the spec's partitioner excludes the others."""
+        return None if self.spec.partitioner is None else self.evidence.partition
+
+    @cached_property
+    def key_coverage(self) -> KeyCoverage | None:
+        """Return the progress of a search that reads its key's partition before the others, or else None."""
+        topics = self.topics or (self,)
+        if self.spec.partitioner is not None or all(topic.evidence.partition is None for topic in topics):
+            return None
+        own, others = zip(*map(_split_progress, topics), strict=True)
+        return KeyCoverage(TailProgress.combined(own), TailProgress.combined(others))
+
+    @property
     def partitions_read(self) -> tuple[int, ...]:
         """Return the numbers of the partitions that the tail reads."""
         return tuple(place.partition for place in self.places if place.is_read)
@@ -195,3 +224,16 @@ class TailSnapshot:
         return tuple(
             topic.spec.topic for topic in self.topics if topic.is_read_through and not topic.counts.matched
         )
+
+
+def _split_progress(topic: TailSnapshot) -> tuple[TailProgress, TailProgress]:
+    """Return one topic's progress in the key's partition and in the others."""
+    whole, size = topic.progress, topic.progress.bytes or 0
+    place = next((one for one in topic.places if one.partition == topic.evidence.partition), None)
+    if place is None or place.start is None or place.position is None or place.end is None:
+        return whole, TailProgress()
+    total = max(0, place.end - place.start)
+    own = TailProgress(
+        min(total, place.position - place.start), total, None, size * total // max(1, whole.total)
+    )
+    return own, TailProgress(whole.done - own.done, whole.total - total, None, size - (own.bytes or 0))

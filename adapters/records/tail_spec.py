@@ -18,6 +18,8 @@ from ktui.frozen import frozen
 DEFAULT_BYTES_PER_S: Final = 10_000_000
 """The default limit on the fetch rate of a following tail."""
 DEFAULT_BUFFER_BYTES: Final = 32 << 20
+AUTO_PARTITIONER: Final = "auto"
+"""The partitioner that is inferred from sampled keys."""
 
 
 class Isolation(StrEnum):
@@ -52,8 +54,10 @@ class TailSpec:
     filter: Filter = MATCH_ALL
     follows: bool = True
     """Whether to wait for new records. If False, the tail stops at the end offsets it found at the start."""
-    reads_all_partitions: bool = False
-    """Whether to read every partition even if an exact key and a detected partitioner would rule some out."""
+    partitioner: str | None = None
+    """The partitioner, or `AUTO_PARTITIONER`, that restricts a key search to one partition. None reads them all."""
+    checks_every_key: bool = False
+    """Whether the format `auto` is detected for each key, and not once per batch."""
     max_records: int | None = None
     """The number of matching records after which the tail stops."""
     bytes_per_s: int | None = DEFAULT_BYTES_PER_S

@@ -84,9 +84,9 @@ class PartitionerEvidence:
     keys: int = 0
     """The number of distinct keys among the samples."""
     partition: int | None = None
-    """The only partition being read because of this evidence, or None if all that the filter allows are read."""
+    """The search key's own partition. It is read first or, if the spec has a partitioner, alone."""
     why_all: str | None = None
-    """The reason that all partitions are read although the filter names one key, or None if that is not the case."""
+    """The reason that the partition of the filter's one key is unknown, or None if that is not the case."""
     integer_bits: int | None = None
     """The width of the keys, 32 or 64, if the samples look like binary integers, or else None."""
 
@@ -102,7 +102,7 @@ class PartitionPosition:
     end: int | None
     """The offset at which reading stops, or the latest reported end offset."""
     is_read: bool
-    """False if the filter or the partitioner evidence excludes this partition."""
+    """False if the filter or the spec's partitioner excludes this partition."""
     broker: int | None = None
     """The broker being fetched from (the leader or a follower in our rack), or None if none is available."""
     trouble: str | None = None

@@ -60,7 +60,7 @@ def test_backup_and_restore_use_less_than_200_mb(real, large_topic, tmp_path):
 
 
 def test_key_search_reads_every_record_in_less_than_150_mb(real, large_topic):
-    result = run(real, "tail", large_topic, "--key", "absent", "--all-partitions", "--json", limit_mb=150)
+    result = run(real, "tail", large_topic, "--key", "absent", "--json", limit_mb=150)
     summary = json.loads(result.errors)
     assert (summary["seen"], summary["matched"], summary["complete"]) == (RECORDS, 0, True)
 

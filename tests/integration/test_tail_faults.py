@@ -125,7 +125,7 @@ def test_tail_skips_aborted_records_and_holds_back_open_transactions(
     assert view.counts.seen == len(committed)
     raw = read(cluster, whole(name, isolation=Isolation.READ_UNCOMMITTED))
     assert raw.counts.matched == written
-    key = read(cluster, whole(name, filter=parse_filter("key=k", 0), reads_all_partitions=True))
+    key = read(cluster, whole(name, filter=parse_filter("key=k", 0)))
     assert key.counts.matched == len(committed)
     producer.begin_transaction()
     producer.produce(name, value=b"open", partition=0)

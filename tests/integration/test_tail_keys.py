@@ -1,4 +1,4 @@
-"""Key searches: when the sampled partitioner lets a tail skip partitions, and when it reads them all."""
+"""Key searches: they read every partition, unless a partitioner is named or can be inferred."""
 
 from __future__ import annotations
 
@@ -37,8 +37,8 @@ def fill(pen: TrackingProducer, count: int, *, keys: int = KEYS) -> None:
     pen.flush()
 
 
-def by_key(name: str, **more: Any) -> TailSpec:
-    return whole(name, filter=Filter((KeyIs(WANTED),)), **more)
+def by_key(name: str, partitioner: str | None = "auto") -> TailSpec:
+    return whole(name, filter=Filter((KeyIs(WANTED),)), partitioner=partitioner)
 
 
 def found(cluster: Sandbox, spec: TailSpec) -> tuple[list[Sent], Any]:
@@ -58,7 +58,7 @@ def of_key(*sent: Sequence[Sent]) -> list[Sent]:
         pytest.param("fnv1a_random", marks=pytest.mark.matrix),
     ],
 )
-def test_key_search_reads_only_the_partition_that_the_key_hashes_to(
+def test_key_search_with_an_inferred_partitioner_reads_only_the_partition_that_the_key_hashes_to(
     cluster: Sandbox, new_topic: Callable[..., str], partitioner: str
 ) -> None:
     name = new_topic(12, 1)
@@ -67,7 +67,7 @@ def test_key_search_reads_only_the_partition_that_the_key_hashes_to(
     )
     fill(pen, 50_000, keys=5_000)
     records, view = found(cluster, by_key(name))
-    everything, scan = found(cluster, by_key(name, reads_all_partitions=True))
+    everything, scan = found(cluster, by_key(name, None))
     assert records == everything == of_key(pen.sent)
     assert len(records) == 10
     assert view.partitions_read == (records[0].partition,)
@@ -151,7 +151,7 @@ def test_running_key_search_widens_to_all_partitions_when_partitions_are_added(
     name = new_topic(6, 1)
     pen = TrackingProducer(cluster.bootstrap_servers, name)
     fill(pen, 6_000)
-    spec = TailSpec(name, EARLIEST, Filter((KeyIs(WANTED),)))
+    spec = TailSpec(name, EARLIEST, Filter((KeyIs(WANTED),)), partitioner="auto")
     with Watched(cluster, spec) as watched:
         watched.wait(lambda view: view.state is TailState.WAITING and view.counts.matched == 12)
         assert watched.view.evidence.partition == partition_for_key("murmur2", WANTED, 6)
@@ -174,7 +174,7 @@ def test_running_key_search_switches_partitions_when_the_searched_key_is_changed
     name = new_topic(6, 1)
     pen = TrackingProducer(cluster.bootstrap_servers, name)
     fill(pen, 6_000)
-    spec = TailSpec(name, EARLIEST, Filter((KeyIs(WANTED),)))
+    spec = TailSpec(name, EARLIEST, Filter((KeyIs(WANTED),)), partitioner="auto")
     with Watched(cluster, spec) as watched:
         watched.wait(lambda view: view.counts.matched == 12)
         other = b"customer-3" if WANTED != b"customer-3" else b"customer-4"
@@ -182,7 +182,7 @@ def test_running_key_search_switches_partitions_when_the_searched_key_is_changed
         view = watched.wait(lambda view: view.counts.matched == 12 and view.filter_revision == 1)
         assert view.partitions_read == (partition_for_key("murmur2", other, 6),)
         assert {record.key for record in view.window} == {other}
-        watched.tail.want(replace(watched.tail.spec, reads_all_partitions=True))
+        watched.tail.want(replace(watched.tail.spec, partitioner=None))
         view = watched.wait(lambda view: view.is_complete and view.counts.behind == 0)
         assert view.evidence.partitioner == "murmur2"
         assert view.counts.matched == 12

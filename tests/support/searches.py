@@ -30,7 +30,7 @@ async def search(
     topic: str = "orders",
 ) -> TailContext:
     """Scan the records in batches of four, and return the tail's state."""
-    spec = TailSpec(topic, filter=parse_filter(text, 0), formats=formats, reads_all_partitions=all_partitions)
+    spec = TailSpec(topic, filter=parse_filter(text, 0), formats=formats, checks_every_key=all_partitions)
     return await search_with(spec, records, target, registry_for(target or ConnectionConfig()))
 
 

@@ -73,8 +73,8 @@ class ScriptedTail:
         if spec.begun != before.begun:
             self.received.append(spec.start)
             self.view = replace(self.view, filter_revision=self.view.filter_revision + 1)
-        if spec.reads_all_partitions != before.reads_all_partitions:
-            self.received.append(spec.reads_all_partitions)
+        if spec.partitioner != before.partitioner:
+            self.received.append(spec.partitioner)
         if spec.bytes_per_s != before.bytes_per_s:
             self.received.append(spec.bytes_per_s)
 

@@ -14,6 +14,7 @@ LONG_S: Final = 3.0
 """The minimum remaining time for which a search's estimate is announced."""
 _MAX_NAMED_TOPICS: Final = 8
 _NEARLY_ALL: Final = 0.995
+_LARGE_BYTES: Final = 1_000_000_000
 
 
 def format_time_delta(before_ms: int, at_ms: int) -> str:
@@ -59,7 +60,24 @@ def describe_search_progress(view: TailSnapshot) -> str | None:
     if view.state is not TailState.READING or part is None or part >= _NEARLY_ALL:
         return None
     # Before the first fetch, the estimate is only the least time that the rate limit allows, often next to none.
-    return f"{part:.0%} read" if left is None or left < 1 else f"{part:.0%} read, {age(left)} left"
+    time_left = "" if left is None or left < 1 else f", {age(left)} left"
+    if (coverage := view.key_coverage) is None or coverage.others.part is None:
+        return f"{part:.0%} read{time_left}"
+    own = "key's partitions" if view.topics else "key's partition"
+    if (own_part := coverage.own.part) is not None and own_part < _NEARLY_ALL:
+        return f"{own} {own_part:.0%} read"
+    return f"{own} read, others {coverage.others.part:.0%}{time_left}"
+
+
+def describe_other_partitions(view: TailSnapshot) -> str | None:
+    """Describe the size of the other partitions once a key search reads them, or return None if they are small."""
+    coverage = view.key_coverage
+    if coverage is None or not coverage.others.done or (coverage.others.bytes or 0) <= _LARGE_BYTES:
+        return None
+    return (
+        f"Reading about {size_with_unit(coverage.others.bytes or 0)} from the other partitions, in case a producer "
+        "wrote the key there. To read only the key's partition, pass --partitioner auto."
+    )
 
 
 def describe_topic_matches(view: TailSnapshot) -> str | None:

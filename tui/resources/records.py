@@ -129,7 +129,7 @@ RESOURCE_TYPE: Final = ResourceType(
         Command("follow", "f", "follow", "start or stop following new records", HelpGroup.SHOWING,
                 aliases=("follow",), is_local=True, where=_OPEN,
                 keywords="autoscroll, live tail, real time, stream records"),
-        Command("all-partitions", "w", "all partitions", "search all partitions, or only the key's own",
+        Command("all-partitions", "w", "all partitions", "search only the key's partition, or all again",
                 HelpGroup.SHOWING, aliases=("all-partitions",), is_local=True,
                 where=CommandLocation("tail", "Open a topic and filter by key=KEY")),
         Command("from", "b", "start position", "read from earliest, latest, -100, +OFFSET, -5m or a time",

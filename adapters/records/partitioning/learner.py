@@ -158,11 +158,15 @@ class PartitionerLearner:
         """
         return not self._viable or self.knows_schemas
 
-    def evidence(self, key: bytes) -> PartitionerEvidence:
-        """Return the predicted partition of a key, or the reason why all partitions must be read."""
-        return self.predict(None if self.knows_schemas and is_text_key(key) else key)
+    def fits(self, partitioner: str) -> bool:
+        """Return whether no sample contradicts the named partitioner."""
+        return partitioner in self._viable
 
-    def predict(self, key: bytes | None) -> PartitionerEvidence:
+    def evidence(self, key: bytes, partitioner: str | None = None) -> PartitionerEvidence:
+        """Return the partition of a key under the named or else the inferred partitioner, or why it is unknown."""
+        return self.predict(None if self.knows_schemas and is_text_key(key) else key, partitioner)
+
+    def predict(self, key: bytes | None, partitioner: str | None = None) -> PartitionerEvidence:
         """Return the evidence for a key's serialized bytes, which are None if they are unknown."""
         base = PartitionerEvidence(samples=self.samples, keys=self.keys, integer_bits=self._integer_bits())
         if self.count == 1:
@@ -170,20 +174,21 @@ class PartitionerLearner:
         if key is None:
             reason = "keys use a schema" if self.knows_schemas else "keys are not plain text"
             return self._inconclusive(base, f"{reason}, so the key's partition is unknown")
-        if not self._viable:
+        candidates = self._viable if partitioner is None else [partitioner]
+        if not candidates:
             return self._inconclusive(base, self._explain_mismatch())
-        if not key and _LIBRDKAFKA in self._viable:
+        if not key and _LIBRDKAFKA in candidates:
             return self._inconclusive(base, "librdkafka sends empty keys to any partition")
-        if not self._has_enough_keys():
+        if partitioner is None and not self._has_enough_keys():
             key_count = f"{self.keys} distinct keys" if self.keys != 1 else "1 distinct key"
             return self._inconclusive(base, f"too few keys to identify the partitioner ({key_count})")
-        partitions = {partition_for_key(name, key, self.count) for name in self._viable}
+        partitions = {partition_for_key(name, key, self.count) for name in candidates}
         if len(partitions) > 1:
             names = " and ".join(self._viable[:2])
             return self._inconclusive(
                 base, f"{names} both match the samples but map this key to different partitions"
             )
-        return replace(base, partitioner=self._viable[0], partition=partitions.pop())
+        return replace(base, partitioner=candidates[0], partition=partitions.pop())
 
     def best_fit(self) -> PartitionerFit | None:
         """Return the partitioner that best explains every sample, with today's partition count or one earlier count.

@@ -306,4 +306,4 @@ def _scan_spec(spec: TailSpec) -> TailSpec:
         # A batch header does not show how many of its records are older than the start time.
         needs_records = not _is_total(spec) or isinstance(spec.start, Since)
         spec = replace(spec, delivery=Delivery.UNORDERED if needs_records else Delivery.COUNT_ONLY)
-    return spec if query.is_plain else replace(spec, reads_all_partitions=True)
+    return spec if query.is_plain else replace(spec, checks_every_key=True)

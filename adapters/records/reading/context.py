@@ -38,7 +38,7 @@ from ktui.adapters.records.tail_snapshot import (
     TailSnapshot,
     TailState,
 )
-from ktui.adapters.records.tail_spec import TailSpec
+from ktui.adapters.records.tail_spec import AUTO_PARTITIONER, TailSpec
 from ktui.adapters.records.tail_start import Since
 
 _SAMPLED_BATCHES: Final = 32
@@ -71,9 +71,9 @@ class TailContext:
         self.sampler = sampler or FormatSampler(spec.topic)
         self.why_distrusted: str | None = None
         """The reason why partition prediction was abandoned, or None."""
-        self.confirms_absence = False
-        """True if all partitions are read when the key is not found in its predicted partition."""
         self.evidence = PartitionerEvidence()
+        self.defers_others = False
+        """True while only the search key's partition is fetched, because it has a backlog."""
         self.state = TailState.STARTING
         self.stopped: StopReason | None = None
         self.sentence: str | None = None
@@ -108,45 +108,42 @@ class TailContext:
         return self.spec.filter
 
     @property
-    def has_predicted_partition(self) -> bool:
-        """Return whether only the predicted partition of the search key is being read."""
-        return self.evidence.partition is not None
+    def only_partition(self) -> int | None:
+        """Return the search key's partition if the spec's partitioner excludes the others."""
+        return None if self.spec.partitioner is None else self.evidence.partition
 
     @property
-    def is_guess_unconfirmed(self) -> bool:
-        """Return whether the skipped partitions will still be read unless the predicted partition has a match."""
-        if not (self.confirms_absence and self.has_predicted_partition) or self.matched or len(self.order):
-            return False
-        skipped = (cursor for cursor in self.cursors.values() if not cursor.is_read)
-        # Following from the end has nothing to catch up on, and is not worth the traffic of every partition.
-        return not self.spec.follows or any(not cursor.is_read_through for cursor in skipped)
+    def key_cursor(self) -> PartitionCursor | None:
+        """Return the cursor of the search key's own partition, if that is known."""
+        return None if self.evidence.partition is None else self.cursors.get(self.evidence.partition)
 
-    def widen_after_miss(self) -> None:
-        """Read all partitions if the predicted partition has no match, since samples can miss a producer or an
-        expansion.
-        """
-        if self.is_guess_unconfirmed and all(
-            cursor.is_caught_up for cursor in self.cursors.values() if cursor.is_read
-        ):
-            self.disable_prediction(
-                f"no match in partition {self.evidence.partition}, where the key was expected"
+    @property
+    def should_defer_others(self) -> bool:
+        """Return whether the other partitions must wait, because the search key's partition has a backlog."""
+        return (own := self.key_cursor) is not None and own.has_readable_backlog
+
+    def record_match(self, cursor: PartitionCursor) -> None:
+        """Record that a partition has a match, with a note if a key is in its own partition and in others."""
+        if cursor.has_match:
+            return
+        cursor.has_match, own = True, self.key_cursor
+        if own is not None and own.has_match and sum(each.has_match for each in self.cursors.values()) > 1:
+            self.note_for_filter(
+                f"The key is also in other partitions than {own.partition}, which was read first, so the records "
+                "may be out of timestamp order. Another producer may use a different partitioner."
             )
-            self.select_partitions()
 
     def claim_samples(self, records: int) -> int:
-        """Return how many keys of a batch to sample, which is 0 unless a partition is predicted."""
-        return (
-            self.learner.claim_samples(records)
-            if self.learner is not None and self.has_predicted_partition
-            else 0
-        )
+        """Return how many keys of a batch to sample, which is 0 unless an inference excludes partitions."""
+        is_inferred = self.spec.partitioner == AUTO_PARTITIONER and self.only_partition is not None
+        return self.learner.claim_samples(records) if self.learner is not None and is_inferred else 0
 
     def observe(self, partition: int, key: bytes | None) -> None:
         """Pass a sampled key to the learner, and drop the predicted partition if the key contradicts it."""
         if self.learner is None:
             return
         self.learner.observe(partition, key)
-        if self.has_predicted_partition and self.learner.is_contradicted:
+        if self.only_partition is not None and self.learner.is_contradicted:
             self.update_evidence()
             self.wake.set()
         self.is_dirty = True
@@ -172,11 +169,12 @@ class TailContext:
             return
         interpreter = self.filter.interpreter
         stored = key if interpreter is None else interpreter.stored_key(key, self.learner.sampled_keys)
-        evidence = self.learner.evidence(key) if stored == key else self.learner.predict(stored)
-        if self.spec.reads_all_partitions:
-            reason = evidence.why_all if evidence.samples else None
-            evidence = replace(evidence, partition=None, why_all=reason or "all partitions were requested")
-        self.evidence = evidence
+        name = None if self.spec.partitioner == AUTO_PARTITIONER else self.spec.partitioner
+        self.evidence = (
+            self.learner.evidence(key, name) if stored == key else self.learner.predict(stored, name)
+        )
+        if name is not None and self.only_partition is not None and not self.learner.fits(name):
+            self.note_once(f"Some sampled keys are not in the partition that {name} assigns to them.")
 
     def disable_prediction(self, why: str) -> None:
         """Stop predicting the key's partition, so that all partitions are read regardless of the samples."""
@@ -187,6 +185,8 @@ class TailContext:
         """Reset the counters after a change of filter or start. `looked_through` counts the refiltered records."""
         self.seen, self.matched = looked_through, self.receiver.shown
         self.older = sum(map(self.count_older, self.receiver.window().chunks))
+        for cursor in self.cursors.values():
+            cursor.has_match = False
         self.filter_revision += 1
         self.is_dirty = True
 
@@ -254,13 +254,12 @@ class TailContext:
         )
 
     def select_partitions(self) -> None:
-        """Mark the partitions to read, according to the filter and the predicted partition."""
-        predicted = self.evidence.partition
-        for cursor in self.cursors.values():
-            cursor.is_read = self.filter.includes_partition(cursor.partition) and predicted in (
-                None,
-                cursor.partition,
-            )
+        """Mark the partitions to read, and those that wait for the search key's partition."""
+        only, own = self.only_partition, self.key_cursor
+        self.defers_others = self.should_defer_others
+        for index, cursor in self.cursors.items():
+            cursor.is_read = self.filter.includes_partition(index) and only in (None, index)
+            cursor.is_deferred = self.defers_others and cursor is not own
 
     def note(self, sentence: str) -> None:
         """Add a note for the user, unless it repeats the previous note."""

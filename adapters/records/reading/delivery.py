@@ -62,10 +62,9 @@ def _awaited_partitions(context: TailContext, *, is_in_the_way: bool) -> list[in
             context.note_once(_out_of_order_message(overdue, "did not respond at the start"))
         if silent := sorted(cursor.partition for cursor in stalled if not cursor.is_overdue):
             context.note_once(silent_partitions_message(silent, context.patience_s))
-    if context.is_guess_unconfirmed and not any(
-        cursor.is_stalled(now) for cursor in context.cursors.values()
-    ):
-        return list(context.cursors)  # The skipped partitions may still be read, and hold older records.
+    if (own := context.key_cursor) is not None and own.has_match:
+        # The other partitions rarely have the key, and reading them can take long.
+        return [own.partition] if own.is_awaited(now) else []
     return [partition for partition, cursor in context.cursors.items() if cursor.is_awaited(now)]
 
 

@@ -135,7 +135,6 @@ class TailEngine:
             if context.stopped is None and self._needs_sampling():
                 await self._learn_partitioner()
             context.select_partitions()
-            context.widen_after_miss()
             self._update_readers()
             self._finish_if_done()
             self.update_state()
@@ -323,6 +322,8 @@ class TailEngine:
     def _needs_sampling(self) -> bool:
         """Return whether an exact-key search is ready to sample keys and has not done so yet."""
         context = self.state
+        if context.spec.partitioner is None and not context.spec.query.is_plain:
+            return False  # A query has no result before it has read every partition.
         is_key_search = context.filter.exact_key is not None and context.filter.partitions is None
         is_positioned = all(
             cursor.position is not None or cursor.leader < 0 for cursor in context.cursors.values()
@@ -333,7 +334,7 @@ class TailEngine:
         """Sample keys to infer the partitioner, and update the predicted partition of the search key."""
         context = self.state
         context.learner = PartitionerLearner(len(context.cursors))
-        if len(context.cursors) > 1 and not context.spec.reads_all_partitions:
+        if len(context.cursors) > 1:
             context.state = TailState.SAMPLING
             context.is_dirty = True
             await KeySampler(context, self._pool, context.learner).sample()
@@ -471,6 +472,7 @@ def _is_ready_to_fetch(cursor: PartitionCursor, now: float, *, is_full: bool) ->
     """Return whether a partition can be fetched now and has no reader."""
     return (
         cursor.is_read
+        and not cursor.is_deferred
         and cursor.position is not None
         and not cursor.reaches_back
         and not cursor.is_done

@@ -52,6 +52,9 @@ class PartitionCursor:
     is_added: bool = False
     """True if the partition was added while the tail was running, so it is read from its first record."""
     is_read: bool = True
+    is_deferred: bool = False
+    """True while the partition is not fetched, because the search key's own partition has priority."""
+    has_match: bool = False
     is_out_of_range: bool = False
     reaches_back: bool = False
     """True if the start is a number of offsets before the end, and has not yet been adjusted for gaps."""
@@ -131,10 +134,10 @@ class PartitionCursor:
         return reached is not None and self.first_end is not None and reached >= self.first_end
 
     @property
-    def is_caught_up(self) -> bool:
-        """Return whether the initial records have been scanned, except for any behind an open transaction."""
-        has_no_more = self.position is not None and self.pending_from is None and not self.behind
-        return has_no_more or self.is_read_through
+    def has_readable_backlog(self) -> bool:
+        """Return whether the partition has unfetched records or no position yet, and nothing blocks it."""
+        is_blocked = self.trouble is not None or self.leader < 0 or self.is_overdue or self.is_truncated
+        return self._has_more and not is_blocked
 
     @property
     def is_truncated(self) -> bool:

@@ -148,13 +148,17 @@ class BrokerReader:
             self._fetch_timeout.reschedule(asyncio.get_running_loop().time())
 
     def _claim_partitions(self) -> list[PartitionCursor]:
-        """Take ownership of the partitions to fetch next, and return them in round-robin order."""
+        """Take ownership of the partitions to fetch next, and return them in round-robin order.
+
+        A broker fills its response in that order, so the search key's partition always comes first.
+        """
         if self._context.stopped is not None:
             return []
         now = asyncio.get_running_loop().time()
         claimed = [cursor for cursor in self._context.cursors.values() if self._can_fetch(cursor, now)]
         claimed = [cursor for cursor in claimed if not self._context.order.is_full(cursor.partition)]
-        claimed.sort(key=lambda cursor: (cursor.partition <= self._last_served, cursor.partition))
+        own = self._context.key_cursor
+        claimed.sort(key=lambda one: (one is not own, one.partition <= self._last_served, one.partition))
         for cursor in claimed:
             cursor.holder = self
         return claimed
@@ -163,6 +167,7 @@ class BrokerReader:
         """Return whether this reader may fetch the partition now."""
         return (
             cursor.is_read
+            and not cursor.is_deferred
             and cursor.position is not None
             and not cursor.reaches_back
             and not cursor.is_done
@@ -474,6 +479,8 @@ class BrokerReader:
                     cursor.seen += step.seen
                 if step.damage is not None:
                     self._report_damage(job.partition, step.damage)
+                if step.matched:
+                    context.record_match(cursor)
                 if step.matched or job.counts_only:
                     await self._pass_on_matches(job, step)
                 if pace.is_over():
@@ -516,7 +523,7 @@ class BrokerReader:
         if fetched.batches:
             context.order.advance(cursor.partition, max(batch.max_timestamp for batch in fetched.batches))
         context.wake_delivery()
-        if cursor.is_done or (cursor.is_caught_up and context.is_guess_unconfirmed):
+        if cursor.is_done or context.defers_others != context.should_defer_others:
             context.wake.set()
 
     def _report_damage(self, partition: int, damage: str) -> None:

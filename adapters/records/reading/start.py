@@ -158,8 +158,8 @@ class LiveTail:
             context.spec = replace(context.spec, bytes_per_s=spec.bytes_per_s)
             context.budget.set(spec.bytes_per_s)
             context.is_dirty = True
-        if spec.reads_all_partitions != before.reads_all_partitions:
-            self._set_reads_all_partitions(spec.reads_all_partitions)
+        if spec.partitioner != before.partitioner:
+            self._set_partitioner(spec.partitioner)
         if spec.filter is not before.filter:
             self._request_filter(self._with_decoders(spec.filter))
         if spec.begun != before.begun:
@@ -189,8 +189,8 @@ class LiveTail:
     def _set_filter(self, wanted: Filter) -> None:
         """Switch to a new filter.
 
-        If the old filter excluded records and few offsets were read, they are read again. Otherwise the
-        buffered records are refiltered.
+        If the old filter excluded records and few offsets were read, they are read again. So are they for another
+        key, whose partition comes first. Otherwise the buffered records are refiltered.
         """
         context = self._context
         has_excluded = context.seen > context.receiver.shown + len(context.order) and not wanted.narrows(
@@ -198,8 +198,10 @@ class LiveTail:
         )
         # Refiltering cannot wait for a decoder command at each record, but the scan can.
         uses_command = wanted.interpreter is not None and wanted.interpreter.uses_command
+        is_new_key = wanted.exact_key is not None and context.filter.exact_key is not None
+        is_cheap = is_new_key or context.offsets_read <= _MAX_REREAD_OFFSETS
         is_reread = uses_command or (
-            has_excluded and context.stopped is None and 0 < context.offsets_read <= _MAX_REREAD_OFFSETS
+            has_excluded and context.stopped is None and context.offsets_read > 0 and is_cheap
         )
         waiting = context.order.refilter(None if is_reread else wanted)
         refiltered = waiting + context.receiver.restart(None if is_reread else wanted)
@@ -242,12 +244,10 @@ class LiveTail:
             self._engine.reset(self._pool, self._lookup)
             self.begin()
 
-    def _set_reads_all_partitions(self, reads_all: bool) -> None:
-        """Choose between reading all partitions and reading only the search key's predicted partition."""
+    def _set_partitioner(self, partitioner: str | None) -> None:
+        """Choose between reading all partitions and reading only the search key's partition."""
         context = self._context
-        context.spec = replace(context.spec, reads_all_partitions=reads_all)
-        if not reads_all and context.learner is not None and not context.learner.samples:
-            context.learner = None
+        context.spec = replace(context.spec, partitioner=partitioner)
         context.update_evidence()
         context.select_partitions()
         context.wake.set()
@@ -338,7 +338,7 @@ def make_filter_adapter(
             topic,
             formats,
             commands,
-            is_exhaustive=run.spec.reads_all_partitions,
+            is_exhaustive=run.spec.checks_every_key,
             detects_keys=run.spec.detects_keys,
             decoder=decoder,
             report=report_undecoded,

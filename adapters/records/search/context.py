@@ -43,7 +43,6 @@ class SearchContext(TailContext):
             if self.spec.delivery is not Delivery.BY_TIME:
                 topic.receiver = self.receiver
             topic.found, topic.budget = self.found, self.budget
-            topic.confirms_absence = True
             topic.order = TimestampMerger(min(MAX_HELD_BYTES, _MAX_HELD_TOTAL // len(names)))
             self.topics[name] = topic
 

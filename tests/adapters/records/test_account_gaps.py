@@ -132,8 +132,9 @@ def test_records_that_were_not_requested_leave_no_gap(read: TailSnapshot) -> Non
 
 @pytest.mark.parametrize("matched", [0, 1])
 def test_only_a_match_confirms_an_inferred_partition(matched: int) -> None:
+    spec = replace(SEARCH, partitioner="auto")
     account = view(
-        {}, {}, {}, evidence=PartitionerEvidence(partition=1), counts=TailCounts(matched=matched)
+        {}, {}, {}, spec=spec, evidence=PartitionerEvidence(partition=1), counts=TailCounts(matched=matched)
     ).account
     assert (account.gaps[0].partitions, account.is_read_through) == ((0, 2), bool(matched))
     assert account.conclusion.endswith("inferred partition.")

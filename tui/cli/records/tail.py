@@ -20,9 +20,10 @@ from ktui.adapters.records.filters.filter import Filter
 from ktui.adapters.records.filters.parser import compile_regex, parse_filter, parse_partition_list
 from ktui.adapters.records.filters.terms import trace_condition
 from ktui.adapters.records.keys import KeyFormat, key_bytes
+from ktui.adapters.records.partitioning.partitioners import PARTITIONERS
 from ktui.adapters.records.queries.field_syntax import DEFAULT_FIELDS, parse_fields
 from ktui.adapters.records.query_spec import RecordField, RecordQuery
-from ktui.adapters.records.tail_spec import DEFAULT_BYTES_PER_S, Isolation, TailSpec
+from ktui.adapters.records.tail_spec import AUTO_PARTITIONER, DEFAULT_BYTES_PER_S, Isolation, TailSpec
 from ktui.adapters.records.tail_start import EARLIEST, LATEST, parse_start
 from ktui.tui.cli.csv_output import require_one_format
 from ktui.tui.cli.exits import run_command
@@ -92,7 +93,14 @@ _TWO_KEY_OPTIONS = "--key and --key-regex cannot be used together. Move one of t
     help="Read only these partitions, e.g. 3 or 0,4-6.",
 )
 @click.option(
-    "--all-partitions", is_flag=True, help="Read all partitions, even if the key's partition can be inferred."
+    "--partitioner",
+    type=click.Choice([AUTO_PARTITIONER, *PARTITIONERS], case_sensitive=False),
+    metavar="NAME",
+    help="Read only the partition that this partitioner assigns to the key, e.g. murmur2 (Java), crc32 "
+    "(librdkafka) or fnv1a (Sarama). auto infers it from sampled keys.",
+)
+@click.option(
+    "--all-partitions", is_flag=True, help="Search all partitions for the key. This is the default."
 )
 @click.option("--max", "most", type=click.IntRange(min=1), metavar="N", help="Stop after N records.")
 @click.option(
@@ -166,8 +174,7 @@ def tail(
     With several topics or a pattern such as 'order*', records are merged in timestamp order. Topics with no matches
     are listed at the end.
 
-    With one --key, ktui samples records to infer the producers' partitioner. If it succeeds, it reads only that key's
-    partition. Sampling can be wrong, so use --all-partitions to be certain.
+    With one --key, ktui reads the key's partition first, and then the others. Add --partitioner to skip the others.
     """
     from ktui.adapters.common.decoded_text import TextForm
     from ktui.tui.cli.records.tail_runner import query_topic, tail_topic
@@ -211,39 +218,57 @@ def build_tail_spec(
     isolation: str,
     trace: str | None = None,
     value_format: str = "text",
+    partitioner: str | None = None,
 ) -> TailSpec:
     """Build a `TailSpec` from the command-line options. Raises UsageError if they are invalid or contradictory."""
-    keys = (key,) if isinstance(key, str) else tuple(dict.fromkeys(key or ()))
-    if keys and key_regex is not None:
-        raise click.UsageError(_TWO_KEY_OPTIONS)
     detects_keys, key_format = key_format is None, key_format or DataFormat.TEXT
     now_ms = time.time_ns() // 1_000_000
     filters = []
     if partitions:
         filters.append(Filter((), _parse_option(parse_partition_list, ",".join(partitions))))
-    if choices := tuple(_key_condition(each, key_format) for each in keys):
-        filters.append(Filter((conditions.AnyOf(choices),) if choices[1:] else choices))
-    if key_regex is not None:
-        filters.append(Filter((conditions.KeyMatches(_parse_option(compile_regex, key_regex)),)))
+    filters += _key_filters(key, key_regex, key_format)
     if trace is not None:
         filters.append(Filter((_parse_option(trace_condition, trace),)))
     filters += [_parse_option(parse_filter, text, now_ms) for text in where]
     record_filter = reduce(Filter.intersect, filters, Filter())
     if record_filter.contradiction is not None:
         raise click.UsageError(f"{record_filter.contradiction[0].upper()}{record_filter.contradiction[1:]}.")
+    if partitioner is not None:
+        _check_partitioner(record_filter, all_partitions=all_partitions)
     default = LATEST if follows else EARLIEST
     return TailSpec(
         topic,
         start=default if start is None else _parse_option(parse_start, start, now_ms),
         filter=record_filter,
         follows=follows,
-        reads_all_partitions=all_partitions,
+        partitioner=partitioner,
+        checks_every_key=all_partitions or (record_filter.exact_key is not None and partitioner is None),
         max_records=most,
         bytes_per_s=bytes_per_s or (DEFAULT_BYTES_PER_S if follows else None),
         isolation=Isolation(isolation),
         formats=RecordFormats(DataFormat(key_format), DataFormat(value_format)),
         detects_keys=detects_keys,
     )
+
+
+def _key_filters(key: str | tuple[str, ...] | None, key_regex: str | None, key_format: str) -> list[Filter]:
+    """Build the filter for --key or --key-regex, if either was given."""
+    keys = (key,) if isinstance(key, str) else tuple(dict.fromkeys(key or ()))
+    if keys and key_regex is not None:
+        raise click.UsageError(_TWO_KEY_OPTIONS)
+    if key_regex is not None:
+        return [Filter((conditions.KeyMatches(_parse_option(compile_regex, key_regex)),))]
+    choices = tuple(_key_condition(each, key_format) for each in keys)
+    return [Filter((conditions.AnyOf(choices),) if choices[1:] else choices)] if choices else []
+
+
+def _check_partitioner(record_filter: Filter, *, all_partitions: bool) -> None:
+    """Raise UsageError unless --partitioner can choose the partition."""
+    if all_partitions or record_filter.partitions is not None:
+        other = "--all-partitions" if all_partitions else "--partition"
+        raise click.UsageError(f"--partitioner and {other} cannot be used together. Omit one of them.")
+    if record_filter.exact_key is None:
+        raise click.UsageError("--partitioner needs exactly one key. Pass --key once, or omit --partitioner.")
 
 
 def _key_condition(key: str, key_format: str) -> conditions.KeyIs:

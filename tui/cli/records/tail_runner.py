@@ -48,6 +48,7 @@ from ktui.tui.exports import record_json
 from ktui.tui.exports.csv_table import csv_line
 from ktui.tui.exports.line_chunks import line_chunks
 from ktui.tui.lists.search_messages import (
+    describe_other_partitions,
     describe_search_estimate,
     describe_search_progress,
     describe_topic_matches,
@@ -86,7 +87,7 @@ class SearchProgress:
     """
 
     def __init__(self, *, is_wanted: bool, as_json: bool = False) -> None:
-        """Create the display. With `as_json`, a tail that follows reports its problems as JSON lines."""
+        """Create the display. With `as_json`, the notes of a running tail are JSON lines."""
         self._is_enabled = is_wanted
         self._as_json = as_json
         self._is_long = False
@@ -118,11 +119,15 @@ class SearchProgress:
     async def _poll(self, reading: ActiveTail) -> None:
         """Update the display periodically, if it is enabled. A tail that follows also reports its problems."""
         notes = LiveNotes()
+        has_reported_size = False
         while self._is_enabled or self._as_json:
             await asyncio.sleep(_POLL_INTERVAL_S)
             if reading.state.spec.follows:
                 for message in notes.take(reading.view, asyncio.get_running_loop().time()):
                     self.report(message)
+            if not has_reported_size and (size_note := describe_other_partitions(reading.view)):
+                has_reported_size = True
+                self.report(size_note)
             if self._is_enabled:
                 self.update(reading.view)
 

@@ -19,6 +19,7 @@ from ktui.adapters.records.decoding.stray_bytes import text_or_hex
 from ktui.adapters.records.matching.advice import describe_data, detect
 from ktui.adapters.records.record import Record
 from ktui.adapters.records.tail_snapshot import StopReason, TailSnapshot
+from ktui.adapters.records.tail_spec import AUTO_PARTITIONER
 from ktui.tui.lists.search_messages import SINCE_WIDTH, describe_search_scope, format_time_delta
 from ktui.tui.text.labels import ABSENT, EMPTY
 from ktui.tui.text.sanitise import safe
@@ -106,16 +107,14 @@ def tail_summary(view: TailSnapshot, stopped: StopReason) -> str:
 def _describe_partitions_read(view: TailSnapshot) -> str:
     """Describe which partitions were read, and why those were chosen."""
     if view.topics:
-        by_key = any(topic.evidence.partition is not None for topic in view.topics)
-        explanation = " (inferred from sampled keys; use --all-partitions to be certain)" if by_key else ""
-        return f"{describe_search_scope(view)}{explanation}"
+        by_key = any(topic.only_partition is not None for topic in view.topics)
+        return describe_search_scope(view) + f" (--partitioner {view.spec.partitioner})" * by_key
     read, evidence = view.account.partitions_read, view.evidence
     text = f"{len(read):,} of {counted(len(view.places), 'partition')}"
-    if evidence.partition is not None:
-        return (
-            f"{text}: {evidence.partition} ({evidence.partitioner} inferred from {evidence.keys:,} "
-            "sampled keys; use --all-partitions to be certain)"
-        )
+    if view.only_partition is not None:
+        is_inferred = view.spec.partitioner == AUTO_PARTITIONER
+        basis = f" inferred from {evidence.keys:,} sampled keys" * is_inferred
+        return f"{text}: {view.only_partition} ({evidence.partitioner}{basis})"
     return f"{text} ({evidence.why_all})" if evidence.why_all else text
 
 

@@ -314,7 +314,7 @@ class RecordLines:
 
 
 def title(topic: str, view: TailSnapshot | None, filter_text: str, *, is_masked: bool) -> Line:
-    """Format the screen title, such as `orders  key = c42   1 of 6 partitions: 4 (murmur2, 600 samples)`."""
+    """Format the screen title, such as `orders  key = c42   all 6 partitions, 4 first`."""
     runs = [TextRun(safe(topic), Tone.TITLE)]
     if filter_text:
         runs += [TextRun("  "), TextRun(safe(format_filter(view, filter_text)), Tone.ACCENT)]
@@ -342,13 +342,15 @@ def _describe_partitions(snapshot: TailSnapshot) -> Sequence[TextRun]:
     evidence = snapshot.evidence
     if not total:
         return ()
-    if evidence.partition is not None:
+    if snapshot.only_partition is not None:
         basis = f"({evidence.partitioner}, {counted(evidence.keys, 'key')})"
         return (TextRun(f"1 of {total} partitions: {evidence.partition} {basis}", Tone.NORMAL),)
     if len(read) < total:
         listed = ",".join(map(str, read[:6])) + ("…" if len(read) > 6 else "")
         return (TextRun(f"{len(read)} of {total} partitions: {listed}"),)
     count = counted(total, "partition")
+    if evidence.partition is not None:
+        return (TextRun(f"all {count}"), TextRun(f", {evidence.partition} first", Tone.MUTED, is_spare=True))
     if evidence.why_all:
         return (TextRun(f"all {count}"), TextRun(f": {safe(evidence.why_all)}", Tone.MUTED, is_spare=True))
     return (TextRun(count, Tone.MUTED),)

@@ -24,7 +24,7 @@ from ktui.adapters.records.filters.parser import parse_filter
 from ktui.adapters.records.record import Record
 from ktui.adapters.records.search.topics import is_multi_topic
 from ktui.adapters.records.tail_snapshot import StopReason, TailSnapshot, TailState
-from ktui.adapters.records.tail_spec import TailSpec
+from ktui.adapters.records.tail_spec import AUTO_PARTITIONER, TailSpec
 from ktui.adapters.records.tail_start import EARLIEST, Start, StartOffsets, parse_start
 from ktui.adapters.records.visitors import key_refusal, searches_keys
 from ktui.tui.actions.command import CommandError
@@ -89,7 +89,7 @@ class TailView(View):
     KEYS: ClassVar[Mapping[str, str]] = {
         "filter": "search", "from": "from", "follow": "follow", "open": "open", "pin-tail": "pin",
         "schema-here": "schema", "tail": "topics", "produce": "produce", "command": "cmd", "count": "count",
-        "remove-filter": "remove filter", "find-elsewhere": "trace", "all-partitions": "all partitions",
+        "remove-filter": "remove filter", "find-elsewhere": "trace", "all-partitions": "all/key's partition",
         "export": "export", "copy": "copy",
     }  # fmt: skip
 
@@ -470,8 +470,8 @@ class TailView(View):
             case "refresh" if self._has_failed or (self._tail and self._tail.state is TailState.ENDED):
                 self._restart()
             case "all-partitions" if self._run is not None and self._tail is not None:
-                reads_all = not self._tail.spec.reads_all_partitions
-                self._change_tail(replace(self._run.spec, reads_all_partitions=reads_all))
+                partitioner = None if self._tail.spec.partitioner else AUTO_PARTITIONER
+                self._change_tail(replace(self._run.spec, partitioner=partitioner))
             case "export":
                 self.export_table(self._topic, "json")
             case _:

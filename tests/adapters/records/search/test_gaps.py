@@ -13,7 +13,7 @@ from ktui.adapters.records.record import Record
 from ktui.adapters.records.search.start import open_search
 from ktui.adapters.records.tail_snapshot import TailSnapshot
 from ktui.adapters.records.tail_spec import TailSpec
-from ktui.adapters.records.tail_start import Earliest, Latest, Start
+from ktui.adapters.records.tail_start import Earliest
 from tests.support.clusters.log_cluster import NOW_MS, LogCluster
 from tests.support.virtual_time import run_virtual
 
@@ -48,10 +48,10 @@ def search(
     monkeypatch: pytest.MonkeyPatch,
     *,
     follows: bool = False,
-    start: Start | None = None,
+    partitioner: str | None = None,
 ) -> tuple[list[bytes | None], TailSnapshot]:
     async def run() -> tuple[list[bytes | None], TailSnapshot]:
-        spec = TailSpec("orders,payments", start or Earliest(), parse_filter("key=c43", 0), follows=follows)
+        spec = TailSpec("orders,payments", Earliest(), parse_filter("key=c43", 0), follows, partitioner)
         found: list[Record] = []
         async with open_search(cluster, spec) as (running, records):
             asyncio.get_running_loop().call_later(3, records.close)
@@ -68,13 +68,12 @@ def test_key_search_reads_the_other_partitions_if_the_predicted_partition_has_no
 ) -> None:
     values, view = search(two_topics(payment_in=OTHER), monkeypatch, follows=follows)
     assert (values, view.topics_without_matches) == ([b"paid", b"ordered"], ())
-    assert view.topics[1].evidence.why_all == f"no match in partition {EXPECTED}, where the key was expected"
 
 
-def test_key_search_skips_the_other_partitions_if_the_predicted_partition_has_a_match(
+def test_partitioner_restricts_each_topic_to_the_partition_of_the_key(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    values, view = search(two_topics(payment_in=EXPECTED), monkeypatch)
+    values, view = search(two_topics(payment_in=EXPECTED), monkeypatch, partitioner="auto")
     assert (values, view.topics[1].partitions_read) == ([b"paid", b"ordered"], (EXPECTED,))
 
 
@@ -92,8 +91,8 @@ def test_topic_is_listed_as_having_no_matches_after_all_its_partitions_are_searc
 def test_topic_is_not_listed_as_having_no_matches_if_only_one_of_its_partitions_is_read(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    _, view = search(two_topics(payment_in=None), monkeypatch, follows=True, start=Latest())
-    assert (view.topics[1].partitions_read, view.topics_without_matches) == ((EXPECTED,), ("orders",))
+    _, view = search(two_topics(payment_in=None), monkeypatch, partitioner="auto")
+    assert (view.topics[1].partitions_read, view.topics_without_matches) == ((EXPECTED,), ())
 
 
 @pytest.mark.parametrize("earlier_records", [0, 1])

@@ -56,9 +56,7 @@ async def test_tail_by_key_in_the_demo_shows_sample_records_up_to_the_playback_p
         begins_at = player.playing.begins_at
         player.seek(begins_at + 30)
         await ui.command("tail payments c42")
-        await ui.until(
-            lambda: "1 of 6 partitions" in ui.text and "following" in ui.text and "paid" in ui.text
-        )
+        await ui.until(lambda: "all 6 partitions" in ui.text and "following" in ui.text and "paid" in ui.text)
         assert set(re.findall(r"\bc\d+", ui.text)) == {"c42"}
         assert "sample data" in ui.text
 

@@ -78,7 +78,7 @@ def test_tail_request_is_built_from_the_command_line_options() -> None:
     assert given.filter.conditions[0] == KeyIs(b"\0\0\0\5")
     assert len(given.filter.conditions) == 3
     assert given.filter.partitions == {0, 2, 3}
-    assert (given.max_records, given.bytes_per_s, given.reads_all_partitions) == (7, 1_000, True)
+    assert (given.max_records, given.bytes_per_s, given.checks_every_key) == (7, 1_000, True)
     assert spec(start="+12").start == Offset(12)
     assert isinstance(spec(start="-5m").start, Since)
 
@@ -87,6 +87,9 @@ def test_tail_request_is_built_from_the_command_line_options() -> None:
     ("given", "message"),
     [
         ({"key": "a", "key_regex": "b"}, "cannot be used together"),
+        ({"key": ("a", "b"), "partitioner": "auto"}, "needs exactly one key"),
+        ({"key": "a", "partitioner": "auto", "all_partitions": True}, "and --all-partitions cannot"),
+        ({"key": "a", "partitioner": "crc32", "partitions": ("1",)}, "and --partition cannot"),
         ({"key": "x", "key_format": "int64"}, "64-bit integer"),
         ({"key_regex": "("}, "nvalid regular expression"),
         ({"start": "soon"}, "not a valid start position"),
@@ -150,7 +153,7 @@ def test_tail_escapes_control_characters_and_truncates_records_to_the_terminal_w
 def view(**given: Any) -> TailSnapshot:
     places = tuple(PartitionPosition(index, 0, 10, 10, is_read=index == 4) for index in range(6))
     whole: dict[str, Any] = {
-        "spec": TailSpec("orders"),
+        "spec": TailSpec("orders", partitioner="auto"),
         "counts": TailCounts(seen=1_000, matched=3, shown=3, bytes=5_000),
         "evidence": PartitionerEvidence("murmur2", 600, 550, 4),
         "places": places,
@@ -185,8 +188,8 @@ def test_tail_summary_uses_the_singular_for_one_partition() -> None:
 
 def test_text_summary_of_a_tail_says_how_much_was_read_and_why_reading_stopped() -> None:
     assert tail_text.tail_summary(view(), StopReason.END) == (
-        "scanned 1,000, matched 3, 1 of 6 partitions: 4 (murmur2 inferred from 550 sampled keys; use "
-        "--all-partitions to be certain), 4.9 KiB. All records were read."
+        "scanned 1,000, matched 3, 1 of 6 partitions: 4 (murmur2 inferred from 550 sampled keys), "
+        "4.9 KiB. All records were read."
     )
     other = view(
         counts=TailCounts(lost=7),

@@ -8,7 +8,6 @@ from ktui.adapters.cluster.model import NO_BROKER, ReadFailure
 from ktui.adapters.common.errors import ConnectError, ConnectStep, FailureKind
 from ktui.adapters.records.record import Record
 from ktui.adapters.records.tail_snapshot import (
-    PartitionerEvidence,
     PartitionPosition,
     StopReason,
     TailCounts,
@@ -46,7 +45,7 @@ async def test_results_of_a_search_by_key_fit_in_an_80_column_terminal(tails: Ta
         counts = TailCounts(1_204_551, 38, 3, 35, 12, bytes_per_s=2.1e6)
         await publish_tail(ui, tails.last, records, counts=counts, evidence=EVIDENCE)
         assert (
-            ui.lines[2] == "orders  key = c42   1 of 6 partitions: 4 (murmur2, 97 keys)            following"
+            ui.lines[2] == "orders  key = c42   all 6 partitions, 4 first      Overview › records  following"
         )
         assert ui.lines[3:7] == [
             "  TIME          P   OFFSET  KEY     VALUE",
@@ -199,13 +198,8 @@ async def test_settings_such_as_the_rate_limit_can_be_changed_while_a_tail_is_ru
     async with tail_of(tails, "tail orders c42") as ui:
         await publish_tail(ui, tails.last, numbered(0, 3), evidence=EVIDENCE)
         await ui.press("w")
-        await publish_tail(
-            ui,
-            tails.last,
-            numbered(0, 3),
-            evidence=PartitionerEvidence("murmur2", 600, why_all="all were asked for"),
-        )
-        assert "all 6 partitions: all were asked for" in ui.lines[2]
+        await publish_tail(ui, tails.last, numbered(0, 3), evidence=EVIDENCE)
+        assert "1 of 6 partitions: 4 (murmur2, 97 keys)" in ui.lines[2]
         await ui.press("w", "less_than_sign")
         await publish_tail(ui, tails.last, numbered(0, 3))
         await ui.press("greater_than_sign")
@@ -221,7 +215,7 @@ async def test_settings_such_as_the_rate_limit_can_be_changed_while_a_tail_is_ru
             await ui.type(command)
             await ui.press("enter")
         *first, start, since = tails.last.received
-        assert first == [True, False, 5_000_000, 10_000_000, 20_000_000, None]
+        assert first == ["auto", None, 5_000_000, 10_000_000, 20_000_000, None]
         assert start == Earliest()
         assert isinstance(since, Since)
         assert "not a valid start position" in ui.text
