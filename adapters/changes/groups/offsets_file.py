@@ -9,21 +9,21 @@ from __future__ import annotations
 import csv
 import io
 import re
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from pathlib import Path
 from typing import Final
 
+from ktui.adapters.changes.groups.offsets_table import OffsetRow, RowError, read_rows
 from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.cluster.topic_names import impossible_name_error
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.formats import counted
 from ktui.adapters.common.text_files import read_text
 
 GroupOffsets = dict[str, dict[TopicPartition, int]]
-_FIELDS: Final = ("group", "topic", "partition", "offset")
-_SEPARATORS: Final = (",", ";", "\t")
-"""The accepted separators. The one that Excel writes depends on the user's locale."""
-_ROW: Final = re.compile(r'(?:"(?>[^"]|"")*+"(?=[,;\t]))?[^\n]*\n?')
-"""One row. Only its first cell, a quoted group name, may contain line breaks."""
+_WHOLE_NUMBER: Final = re.compile(r"([0-9]+)|([0-9]{1,15})[.,]00?")
+"""A whole number, or one that was saved as an exact float. `1.000` could be a thousand."""
+_FORMATTED_NUMBER: Final = re.compile(r"[0-9]+(?:[.,'\s\u2019][0-9]+)*(?:[eE]\+?[0-9]+)?")
 _ESCAPE: Final = re.compile(r"\\(x[0-9a-f]{2}|u[0-9a-f]{4}|U00(?:0[0-9a-f]|10)[0-9a-f]{4})")
 """The escape sequence that `--export` prints for a control character."""
 _MAX_NUMBER_LENGTH: Final = 40
@@ -51,23 +51,15 @@ def read_offsets(
     """
     found: GroupOffsets = {group: {} for group in groups}
     others: dict[str, int] = {}
-    for number, line in _numbered_rows(read_text(path)):
-        cells = _split_cells(line)
-        if not any(cells) or _is_header(cells):
-            continue
-        try:
-            group, key, offset = _parse_row(cells, groups)
-            group = _restore_group_spaces(group, line, groups)
-            if group not in found and _unescape(group) in found:
-                group = _unescape(group)
-            if found.get(group, {}).get(key, offset) != offset:
-                raise ValueError(f"an earlier line has a different offset for {key[0]}-{key[1]}")
-        except ValueError as error:
-            raise ConfigError(f"{path}: line {number}: {error}.") from None
-        if group in found:
-            found[group][key] = offset
-        else:
-            others.setdefault(group, number)
+    try:
+        for row in read_rows(read_text(path), groups):
+            group, key, offset = _parse_row(row, groups)
+            if group not in found:
+                others.setdefault(group, row.line)
+            elif found[group].setdefault(key, offset) != offset:
+                raise RowError(row.line, f"an earlier line has a different offset for {key[0]}-{key[1]}")
+    except RowError as error:
+        raise ConfigError(f"{path}: {error}.") from None
     for group, number in list(others.items())[:1]:
         more = f" and of {counted(len(others) - 1, 'other group')}" if len(others) > 1 else ""
         notify(f"{path}: ignoring the offsets of group {group!r} (first at line {number}){more}")
@@ -75,14 +67,6 @@ def read_offsets(
     if missing is not None:
         raise ConfigError(f"{path} has no offsets for {missing}.")
     return found
-
-
-def _numbered_rows(text: str) -> Iterator[tuple[int, str]]:
-    """Yield each row with the number of its first line."""
-    number = 1
-    for row in _ROW.finditer(text):
-        yield number, row[0].removesuffix("\n")
-        number += row[0].count("\n")
 
 
 def _unescape(name: str) -> str:
@@ -96,46 +80,52 @@ def _restore_group_spaces(group: str, line: str, groups: Sequence[str]) -> str:
     return max(candidates, key=len, default=group)
 
 
-def _split_cells(line: str) -> list[str]:
-    """Split a line with the first separator that gives a valid number of cells, ignoring trailing empty cells."""
-    cells = [line]
-    for separator in _SEPARATORS:
-        try:
-            row = next(csv.reader([line], delimiter=separator, skipinitialspace=True), [])
-        except csv.Error:  # A cell exceeds the reader's size limit, so this is another kind of file.
-            continue
-        cells = [cell.strip() for cell in row]
-        while cells and not cells[-1]:
-            cells.pop()
-        if len(cells) in (len(_FIELDS) - 1, len(_FIELDS)):
-            return cells
-    return [line.strip()]
+def _parse_row(row: OffsetRow, groups: Sequence[str]) -> tuple[str, TopicPartition, int]:
+    """Return the group, partition and offset of a row. Raises RowError if the row is invalid."""
+    try:
+        group = _parse_group(row, groups)
+        partition = _parse_whole_number(row.cells["partition"], "partition")
+        offset = _parse_whole_number(row.cells["offset"], "offset")
+    except ValueError as error:
+        raise RowError(row.line, error) from None
+    topic = row.cells["topic"]
+    if reason := impossible_name_error(topic):
+        raise RowError(row.line, reason.removesuffix("."))
+    if group not in groups and topic.isdigit() and len(row.cells["offset"]) == len("000"):
+        raise RowError(
+            row.line, f"the row names group {group!r} and topic {topic}. Remove thousands separators"
+        )
+    return group, (topic, partition), offset
 
 
-def _is_header(cells: Sequence[str]) -> bool:
-    """Return whether the cells are the column headers or Excel's `sep=;` line."""
-    return cells[0].lower().startswith("sep=") or tuple(cell.lower() for cell in cells) in (
-        _FIELDS,
-        _FIELDS[1:],
-    )
-
-
-def _parse_row(cells: Sequence[str], groups: Sequence[str]) -> tuple[str, TopicPartition, int]:
-    """Return the group, partition and offset of a CSV row. Raises ValueError if the row is invalid."""
-    if len(cells) == len(_FIELDS):
-        group, topic, partition, offset = cells
-    elif len(cells) == len(_FIELDS) - 1:
+def _parse_group(row: OffsetRow, groups: Sequence[str]) -> str:
+    """Return the group of a row. Raises ValueError if it is missing, or is probably a requested one in another case."""
+    if "group" not in row.cells:
         if len(groups) > 1:
             raise ValueError("with multiple groups, each line must be group,topic,partition,offset")
-        group, (topic, partition, offset) = groups[0], cells
-    else:
-        raise ValueError("expected topic,partition,offset")
-    return group, (topic, _parse_whole_number(partition, "partition")), _parse_whole_number(offset, "offset")
+        return groups[0]
+    group = _restore_group_spaces(row.cells["group"], row.text, groups)
+    if group in groups:
+        return group
+    if _unescape(group) in groups:
+        return _unescape(group)
+    if not group:
+        raise ValueError("the group is empty, as below a merged cell. Name the group in every row")
+    for requested in groups:
+        if requested.casefold() == group.casefold():
+            raise ValueError(
+                f"group {group!r} differs from {requested!r} only in case. Correct or remove the row"
+            )
+    return group
 
 
 def _parse_whole_number(text: str, label: str) -> int:
     if len(text) > _MAX_NUMBER_LENGTH:
         raise ValueError(f"invalid {label}: expected a whole number, but found {len(text):,} characters")
-    if not (text.isascii() and text.isdigit()):
-        raise ValueError(f"invalid {label} {text!r}: expected a whole number")
-    return int(text)
+    if (number := _WHOLE_NUMBER.fullmatch(text)) is not None:
+        return int(number[1] or number[2])
+    if _FORMATTED_NUMBER.fullmatch(text):
+        raise ValueError(
+            f"invalid {label} {text!r}: a spreadsheet has formatted or rounded the number. Write it in plain digits"
+        )
+    raise ValueError(f"invalid {label} {text!r}: expected a whole number")
