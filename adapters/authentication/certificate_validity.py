@@ -10,7 +10,6 @@ import ssl
 from datetime import UTC, datetime
 from typing import Final
 
-from ktui.adapters.authentication.der import Element, parse_der
 from ktui.adapters.authentication.security import TlsSettings
 from ktui.frozen import frozen
 
@@ -19,9 +18,6 @@ _WARNING_WINDOW_S: Final = 30 * _DAY_S
 _CRITICAL_WINDOW_S: Final = 7 * _DAY_S
 _FINAL_FRACTION: Final = 0.25
 _PEM_BLOCK: Final = re.compile(r"-{5}BEGIN CERTIFICATE-{5}.*?-{5}END CERTIFICATE-{5}", re.DOTALL)
-_VERSION: Final = 0xA0
-_TIME_FORMATS: Final = {0x17: "%y%m%d%H%M%SZ", 0x18: "%Y%m%d%H%M%SZ"}
-"""The formats of UTCTime and GeneralizedTime by ASN.1 tag (RFC 5280, 4.1.2.5)."""
 
 
 @frozen
@@ -73,17 +69,20 @@ class CertificateValidity:
 
 
 def parse_validity(certificate: bytes) -> CertificateValidity | None:
-    """Return the validity period of a DER certificate, or None if it cannot be parsed.
+    """Return the validity period of a DER certificate, or None if it cannot be parsed."""
+    from ktui.adapters.authentication.certificate_fields import read_certificate_fields
 
-    Certificate and TBSCertificate are sequences. Validity is the fourth field of TBSCertificate, or the fifth
-    if the version is present (RFC 5280, 4.1).
-    """
-    try:
-        fields = parse_der(certificate)[0]
-        validity = fields[4 if fields[0].tag == _VERSION else 3]
-        return CertificateValidity(_read_time(validity[0]), _read_time(validity[1]))
-    except (ValueError, KeyError):
+    fields = read_certificate_fields(certificate)
+    return None if fields is None else CertificateValidity(fields.begins, fields.ends)
+
+
+def peer_validity(tls: ssl.SSLObject) -> CertificateValidity | None:
+    """Return the validity period of a connection's verified peer, or None if it sent no certificate."""
+    if not (peer := tls.getpeercert()):
         return None
+    return CertificateValidity(
+        *(ssl.cert_time_to_seconds(str(peer[name])) for name in ("notBefore", "notAfter"))
+    )
 
 
 def client_certificate_validity(settings: TlsSettings) -> CertificateValidity | None:
@@ -97,11 +96,3 @@ def client_certificate_validity(settings: TlsSettings) -> CertificateValidity | 
         return parse_validity(ssl.PEM_cert_to_DER_cert(block[0])) if block else None
     except ValueError:
         return None
-
-
-def _read_time(element: Element) -> float:
-    """Return a UTCTime or GeneralizedTime in epoch seconds. Raises KeyError or ValueError for anything else."""
-    parsed = datetime.strptime(element.octets().decode("ascii"), _TIME_FORMATS[element.tag]).replace(
-        tzinfo=UTC
-    )
-    return parsed.timestamp()

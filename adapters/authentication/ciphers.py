@@ -1,4 +1,4 @@
-"""The ciphers that the standard library lacks. No other module imports `cryptography`, which loads on first use."""
+"""The ciphers that the standard library lacks. `cryptography` loads on first use."""
 
 from __future__ import annotations
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 from dataclasses import field
 from typing import Final
 
+from ktui.adapters.authentication.certificate_fields import read_certificate_fields
 from ktui.adapters.authentication.der import parse_der
 from ktui.frozen import frozen
 
@@ -14,7 +15,6 @@ MAX_ENTRIES: Final = 2_000
 MAX_ITERATIONS: Final = 5_000_000
 """The limit on key derivation rounds for opening a store, and again for decrypting its keys. keytool uses 10,000 to
 100,000 per derivation."""
-_VERSION_TAG: Final = 0xA0
 
 
 class StoreError(Exception):
@@ -31,11 +31,24 @@ class KeyPasswordError(StoreError):
 
 @frozen
 class Certificate:
-    """An X.509 certificate, and the encoded names that link it into a chain."""
+    """An X.509 certificate. Its names are read on demand, because a truststore needs none.
+
+    OpenSSL accepts some certificates whose fields cannot be read here. Those link to no other certificate.
+    """
 
     der: bytes
-    issuer: bytes
-    subject: bytes
+
+    @property
+    def issuer(self) -> bytes:
+        """Return the issuer's encoded name."""
+        fields = read_certificate_fields(self.der)
+        return self.der if fields is None else fields.issuer
+
+    @property
+    def subject(self) -> bytes:
+        """Return the subject's encoded name."""
+        fields = read_certificate_fields(self.der)
+        return self.der if fields is None else fields.subject
 
 
 @frozen
@@ -71,10 +84,9 @@ class WorkBudget:
 
 
 def parse_certificate(der: bytes) -> Certificate:
-    """Read a certificate's issuer and subject (RFC 5280, 4.1). Raises DerError if it is malformed."""
-    fields = parse_der(der)[0]
-    issuer = 3 if fields[0].tag == _VERSION_TAG else 2
-    return Certificate(der, fields[issuer].encoded, fields[issuer + 2].encoded)
+    """Wrap a certificate. Raises DerError if it is not DER."""
+    parse_der(der)
+    return Certificate(der)
 
 
 def check_entry_count(count: int) -> None:

@@ -18,7 +18,7 @@ from copy import copy
 from functools import cache, lru_cache
 from typing import Final, TypeVar
 
-from ktui.adapters.authentication.certificate_validity import parse_validity
+from ktui.adapters.authentication.certificate_fields import read_certificate_fields
 from ktui.adapters.authentication.der import SEQUENCE, DerError, parse_der
 from ktui.adapters.authentication.java_stores.encryption import decrypt
 from ktui.adapters.authentication.java_stores.jks import parse_jks
@@ -41,10 +41,6 @@ K = TypeVar("K", bound=Hashable)
 T = TypeVar("T")
 
 _CERTIFICATE_BODY: Final = re.compile(r"BEGIN CERTIFICATE-{5}([^-]*)")
-_EXTENSIONS_TAG: Final = 0xA3
-_EXTENDED_KEY_USAGE: Final = "2.5.29.37"
-_CLIENT_USAGES: Final = frozenset({"1.3.6.1.5.5.7.3.2", "2.5.29.37.0"})
-"""The key usages clientAuth and anyExtendedKeyUsage."""
 _MAX_LISTED_ALIASES: Final = 8
 _MAX_ALIAS_LENGTH: Final = 60
 _CACHED_STORES: Final = 16
@@ -164,26 +160,15 @@ def _rank_keys(keys: Sequence[KeyEntry], trusted: str) -> tuple[KeyEntry, ...]:
     @cache  # Many keys can share one large certificate.
     def drawbacks(chain: tuple[Certificate, ...]) -> tuple[bool, ...]:
         leaf = chain[0]
-        validity = parse_validity(leaf.der)
+        fields = read_certificate_fields(leaf.der)
         return (
-            not _allows_client_authentication(leaf.der),
-            validity is None or not validity.is_good(now),
+            fields is None or not fields.allows_clients,
+            fields is None or not fields.begins <= now <= fields.ends,
             authorities.isdisjoint(certificate.issuer for certificate in chain),
             leaf.issuer == leaf.subject,
         )
 
     return tuple(sorted(keys, key=lambda key: drawbacks(key.chain)))
-
-
-def _allows_client_authentication(certificate: bytes) -> bool:
-    """Return whether a certificate's extended key usage, if it has one, includes client authentication."""
-    with _reporting_damage():
-        last = parse_der(certificate)[0].children[-1]
-        for extension in last[0].children if last.tag == _EXTENSIONS_TAG else ():
-            if extension[0].oid() == _EXTENDED_KEY_USAGE:
-                usages = parse_der(extension.children[-1].octets()).children
-                return any(usage.oid() in _CLIENT_USAGES for usage in usages)
-    return True
 
 
 def _list_aliases(keys: Sequence[KeyEntry]) -> str:

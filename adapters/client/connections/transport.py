@@ -13,7 +13,7 @@ from functools import partial
 from math import inf
 from typing import TYPE_CHECKING, Any, Final, Protocol
 
-from ktui.adapters.authentication.certificate_validity import CertificateValidity, parse_validity
+from ktui.adapters.authentication.certificate_validity import CertificateValidity, peer_validity
 from ktui.adapters.authentication.oauth import OAuthAuthenticator, TokenError, token_expiry
 from ktui.adapters.authentication.security import KerberosLogin, PasswordLogin, Security
 from ktui.adapters.authentication.token_source import TokenSource
@@ -143,8 +143,7 @@ class Transport(AIOKafkaConnection):  # type: ignore[misc]
             sock.close()
             raise
         tls: ssl.SSLObject | None = transport.get_extra_info("ssl_object")
-        certificate = tls.getpeercert(binary_form=True) if tls is not None else None
-        self.certificate = parse_validity(certificate) if certificate else None
+        self.certificate = None if tls is None else peer_validity(tls)
         self._reader, self._protocol = reader, protocol
         self._writer = asyncio.StreamWriter(transport, protocol, reader, self._loop)
         self._read_task = self._create_reader_task()
