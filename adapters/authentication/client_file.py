@@ -8,19 +8,17 @@ from typing import Final
 
 from ktui.adapters.authentication.client_properties import kafka_opts_login
 from ktui.adapters.authentication.config_providers import PLACEHOLDER, PROVIDERS, USUAL_ALIASES
-from ktui.adapters.authentication.file_formats import misread_reason
+from ktui.adapters.authentication.file_formats import misread_reason, read_client_properties
 from ktui.adapters.authentication.jaas_file import kafka_opts_jaas_file
 from ktui.adapters.authentication.property_aliases import FILE_PROPERTIES, with_java_names
 from ktui.adapters.authentication.property_uses import PropertyUse, account_for
 from ktui.adapters.authentication.property_values import PropertyValues
 from ktui.adapters.common.addresses import Address, parse_addresses
 from ktui.adapters.common.errors import ConfigError
-from ktui.adapters.common.java_properties import normalize_key, parse_properties
-from ktui.adapters.common.text_files import read_text
+from ktui.adapters.common.java_properties import normalize_key
 
 _ADDRESS_KEYS: Final = ("bootstrap.servers", "metadata.broker.list", "bootstrap-servers")
 _DESCRIPTOR_PATHS: Final = ("/dev/fd/", "/dev/stdin", "/proc/")
-_MAX_FILE_BYTES: Final = 1 << 20
 
 
 class ClientFile:
@@ -32,16 +30,15 @@ class ClientFile:
             raise ConfigError(
                 f"{path} can be read only once, so it cannot supply the brokers. Add -b HOST:PORT"
             )
-        text = read_text(path, largest=_MAX_FILE_BYTES, otherwise="latin-1")
         self._path = path
-        self._written = parse_properties(text, path)
+        self._written = read_client_properties(path)
         # Rename the key and certificate settings here, so that their files, which may be pipes, are not read.
         entries = {
             FILE_PROPERTIES.get(normalize_key(key), key): entry for key, entry in self._written.items()
         }
         self._entries = with_java_names(entries, path)
         self._properties = PropertyValues(self._entries, path)
-        self._misread = misread_reason(text, self._entries)
+        self._misread = misread_reason(self._entries)
 
     def bootstrap_servers(self) -> tuple[Address, ...]:
         """Return the brokers that the file names. Raises ConfigError with the reason if there are none."""
@@ -53,7 +50,7 @@ class ClientFile:
         raise ConfigError(f"no cluster specified: {self._path} has no bootstrap.servers. Add -b HOST:PORT")
 
     def property_uses(self) -> tuple[PropertyUse, ...]:
-        """Return the use of each property, or nothing for a file in another format, which has its own note."""
+        """Return the use of each property, or nothing for a file that is not a client's, which has its own note."""
         return () if self._misread else account_for(self._written)
 
     def notes(self) -> Iterator[str]:

@@ -15,6 +15,7 @@ from itertools import permutations
 from pathlib import Path
 from typing import Final
 
+from ktui.adapters.authentication.file_formats import read_client_properties
 from ktui.adapters.authentication.jaas import LoginModule, format_jaas, parse_jaas
 from ktui.adapters.authentication.jaas_file import LOGIN_CONFIG, kafka_opts_jaas_file, read_login_module
 from ktui.adapters.authentication.property_aliases import JAVA_NAMES, with_java_names
@@ -35,8 +36,6 @@ from ktui.adapters.common.extras import requires_extra
 from ktui.adapters.common.java_properties import (
     PropertyEntry,
     parse_properties,
-    read_properties,
-    read_properties_variants,
 )
 from ktui.adapters.common.secret import Secret
 
@@ -83,19 +82,8 @@ def read_security(path: str | Path) -> Security:
 
     Raises ConfigError with the file, line, key and reason. The message never contains a secret.
     """
-    entries, as_java = read_properties_variants(path)
-    security = replace(
-        security_from_properties(_file_values(entries, str(path))), reread=partial(read_security, path)
-    )
-    if as_java is None or not isinstance(security.login, PasswordLogin):
-        return security
-    try:
-        other = parse_sasl_login(_java_values(as_java, str(path)))
-    except ConfigError:
-        return security
-    if other == security.login or not isinstance(other, PasswordLogin):
-        return security
-    return replace(security, login=replace(security.login, other=other))
+    values = _file_values(read_client_properties(path), str(path))
+    return replace(security_from_properties(values), reread=partial(read_security, path))
 
 
 def parse_security(text: str, what: str) -> Security:
@@ -163,7 +151,7 @@ def read_rack(path: str | Path) -> str | None:
 
     Brokers use the rack to offer a nearby replica to fetch from. Raises ConfigError if the file cannot be read.
     """
-    return PropertyValues(read_properties(path), str(path)).text("client.rack")
+    return PropertyValues(read_client_properties(path), str(path)).text("client.rack")
 
 
 def parse_sasl_login(properties: PropertyValues) -> PasswordLogin | OAuthLogin | AwsLogin | KerberosLogin:

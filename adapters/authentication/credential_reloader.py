@@ -9,7 +9,7 @@ from functools import partial
 from typing import Final
 
 from ktui.adapters.authentication.credential_files import credential_file_digest
-from ktui.adapters.authentication.security import PasswordLogin, Security
+from ktui.adapters.authentication.security import Security
 from ktui.adapters.common import daemon_thread
 from ktui.adapters.common.concurrency import shielded
 from ktui.adapters.common.login_backoff import Clock
@@ -58,7 +58,7 @@ class CredentialReloader:
             log.info("cannot reload the credentials: %s", outcome)
             return None
         reloaded, digest = outcome
-        if _has_same_credentials(before, reloaded) and digest in (None, self._file_digest):
+        if before.login == reloaded.login and digest in (None, self._file_digest):
             return None
         return replace(reloaded, via=before.via, places=before.places)
 
@@ -68,11 +68,3 @@ def _read(security: Security, *, may_run_command: bool) -> tuple[Security, str |
     if security.reread is not None and (may_run_command or not security.reread_starts_program):
         security = security.reread()
     return security, credential_file_digest(security)
-
-
-def _has_same_credentials(before: Security, reloaded: Security) -> bool:
-    """Return whether two settings have the same credentials, whichever decoding of them was chosen."""
-    old, new = before.login, reloaded.login
-    if isinstance(old, PasswordLogin) and isinstance(new, PasswordLogin):
-        return replace(old, other=None) in (replace(new, other=None), new.other)
-    return old == new

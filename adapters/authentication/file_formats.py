@@ -1,31 +1,34 @@
-"""Recognizes files that are mistaken for client properties. Almost any text parses as Java properties."""
+"""Recognizes files that are mistaken for client properties."""
 
 from __future__ import annotations
 
-import re
-from collections.abc import Collection
+from collections.abc import Collection, Mapping
+from pathlib import Path
 from typing import Final
+
+from ktui.adapters.common.java_properties import PropertyEntry, read_properties
 
 _SERVER_KEYS: Final = frozenset({
     "process.roles", "node.id", "broker.id", "log.dirs", "log.dir", "advertised.listeners",
     "inter.broker.listener.name", "security.inter.broker.protocol", "listener.security.protocol.map",
 })  # fmt: skip
-_PASTE: Final = "Use Java or librdkafka properties, or run ktui without options and paste the settings"
-_FORMATS: Final = (
-    (r"-----BEGIN ", "a PEM file", "Name it in ssl.truststore.location or ssl.keystore.location"),
-    (
-        r"[\w.]++\s*+\{",
-        "a JAAS file",
-        "Name it in KAFKA_OPTS, and set security.protocol in a properties file",
-    ),
-    (r"\{", "JSON", _PASTE),
-    (r"<", "XML", "Use Java or librdkafka properties"),
-    (r"\[", "TOML or INI", _PASTE),
-    (r"[\w-]++: *+$|- ", "YAML", _PASTE),
-    (r"(?:export )?[A-Z]++_[A-Z_]++=", "an environment file", _PASTE),
-)
-"""The start of a typical line in each format, the format's name, and what to do instead."""
+_CLIENT_KEYS: Final = ("security.protocol", "bootstrap.servers")
 _UNDOTTED_CLIENT_KEYS: Final = frozenset({"acks", "retries", "debug"})
+
+
+def read_client_properties(path: str | Path) -> Mapping[str, PropertyEntry]:
+    """Read the entries of a client's file. Raises ConfigError if it is unreadable or in another format."""
+    return read_properties(path, known=_CLIENT_KEYS, advise=_advice)
+
+
+def _advice(format_name: str) -> str:
+    from ktui.adapters.common.other_formats import JAAS, PEM
+
+    if format_name == PEM:
+        return "Name it in ssl.truststore.location or ssl.keystore.location"
+    if format_name == JAAS:
+        return "Name it in KAFKA_OPTS, and set security.protocol in a properties file"
+    return "Use Java or librdkafka properties, or run ktui without options and paste the settings"
 
 
 def is_server_config(keys: Collection[str]) -> bool:
@@ -33,7 +36,7 @@ def is_server_config(keys: Collection[str]) -> bool:
     return not _SERVER_KEYS.isdisjoint(keys) or ("zookeeper.connect" in keys and "listeners" in keys)
 
 
-def misread_reason(text: str, keys: Collection[str]) -> str | None:
+def misread_reason(keys: Collection[str]) -> str | None:
     """Explain why a file that yields PLAINTEXT was probably not meant to, or return None.
 
     `keys` are the file's lowercase property names. The result continues a sentence that starts with the file.
@@ -42,10 +45,6 @@ def misread_reason(text: str, keys: Collection[str]) -> str | None:
         return None
     if is_server_config(keys):
         return "is a broker's configuration, not client properties. Use --server-config instead of -c"
-    if "bootstrap.servers" not in keys:
-        for pattern, name, advice in _FORMATS:
-            if re.search(rf"^[ \t]*+(?:{pattern})", text, re.MULTILINE):
-                return f"looks like {name}, which ktui does not read as client properties. {advice}"
     if any("sasl" in key or key.startswith("ssl.key") for key in keys):
         return "has credentials but no security.protocol. Set it to SASL_SSL, SASL_PLAINTEXT or SSL"
     if keys and not any("." in key or key in _UNDOTTED_CLIENT_KEYS for key in keys):

@@ -98,8 +98,8 @@ def read_store(
     try:
         data = read_bytes(path, largest=_MAX_STORE_BYTES)
         is_java = data.startswith(_JKS_MAGIC) or _PKCS12_HEADER.match(data) is not None
-        is_text = not is_java and b"-----BEGIN " in data.replace(b"\0", b"")  # UTF-16 has NUL bytes.
-        text = decode_text_file(data, path, otherwise="latin-1") if is_text else ""
+        is_text = not is_java and b"-----BEGIN " in data
+        text = decode_text_file(data, path, errors="replace") if is_text else ""
     except ConfigError as error:
         raise ConfigError(f"{what}: {error}") from None
     if is_java:
@@ -286,7 +286,8 @@ def _java_store_advice(kind: StoreKind, path: str, given_type: str | None, *, ha
     """Return instructions for converting a store of another Java type, such as JCEKS or BCFKS, to PKCS12."""
     name = kind.name if kind is StoreKind.JCEKS else (given_type or "").upper()
     if name in _DETECTABLE_TYPES:
-        return f"is not a JKS, PKCS12 or PEM {'keystore' if has_key else 'truststore'}, or it is damaged"
+        store = "keystore" if has_key else "truststore"
+        return f"is not a JKS, PKCS12 or PEM {store}, or it is damaged. If it is PEM text, save it as UTF-8"
     source, target = _shell_quote(path), _shell_quote(f"{Path(path).stem}-converted.p12")
     command = unbroken(
         f"keytool -importkeystore -srckeystore {source} -srcstoretype {shlex.quote(name)} "

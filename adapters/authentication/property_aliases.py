@@ -12,7 +12,7 @@ from ktui.adapters.authentication.file_formats import is_server_config, misread_
 from ktui.adapters.authentication.jaas import LoginModule, format_jaas
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.java_properties import PropertyEntry, java_trim, normalize_key
-from ktui.adapters.common.text_files import read_text
+from ktui.adapters.common.text_files import read_pem_text
 
 JAVA_NAMES: Final = {
     "sasl.mechanisms": "sasl.mechanism",
@@ -66,7 +66,7 @@ def with_java_names(entries: Mapping[str, PropertyEntry], what: str) -> Mapping[
         if name in FILE_PROPERTIES:
             try:
                 path = ConfigProviders(normalized).resolve(entry.value)
-                entry = PropertyEntry(read_text(path, otherwise="latin-1"), entry.line, path)
+                entry = PropertyEntry(read_pem_text(path), entry.line, path)
             except ConfigError as error:
                 raise bad(name, str(error)) from None
         if (java_name := JAVA_NAMES.get(name) or FILE_PROPERTIES.get(name)) is not None:
@@ -95,7 +95,7 @@ def _reject_misnamed_protocol(
     for key, entry in entries.items():
         if _PROTOCOL_KEY_PATTERN.search(key) and not _PLAINTEXT_VALUE.fullmatch(entry.value):
             if is_server_config(entries):  # The key belongs to a plugin, such as a metrics reporter.
-                raise ConfigError(f"{what} {misread_reason('', entries)}")
+                raise ConfigError(f"{what} {misread_reason(entries)}")
             advice = f"Write each property on its own line, as in {_PROTOCOL}=…"
             raise bad(key, f"property names must have no prefix. {advice}")
 

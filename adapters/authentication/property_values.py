@@ -11,7 +11,7 @@ from typing import TypeVar
 from ktui.adapters.authentication.config_providers import ConfigProviders, UnsupportedProviderError
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.java_properties import PropertyEntry, java_trim, normalize_key, normalize_value
-from ktui.adapters.common.text_files import read_text
+from ktui.adapters.common.text_files import read_pem_text
 
 E = TypeVar("E", bound=StrEnum)
 
@@ -27,7 +27,7 @@ class PropertyValues:
     def with_current_files(self) -> PropertyValues:
         """Return a copy in which the values that came from files are read again. Raises ConfigError."""
         current = {
-            key: replace(entry, value=read_text(entry.path, otherwise="latin-1"))
+            key: replace(entry, value=read_pem_text(entry.path))
             for key, entry in self._entries.items()
             if entry.path is not None and Path(entry.path).is_file()  # A pipe can be read only once.
         }

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping
-from dataclasses import field, replace
+from dataclasses import field
 from enum import StrEnum
 from typing import TYPE_CHECKING, Final
 
@@ -50,12 +50,6 @@ class PasswordLogin:
     mechanism: Mechanism
     username: str
     password: Secret
-    other: PasswordLogin | None = field(default=None, repr=False)
-    """The same credentials decoded as ISO-8859-1, the way Java reads the file, if that gives a different result."""
-
-    def swap_encodings(self) -> PasswordLogin:
-        """Return a copy in which the alternative decoding is primary and this one is the alternative."""
-        return self if self.other is None else replace(self.other, other=replace(self, other=None))
 
 
 @frozen

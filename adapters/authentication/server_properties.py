@@ -32,8 +32,7 @@ from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.java_properties import (
     PropertyEntry,
     normalize_key,
-    read_properties,
-    read_properties_variants,
+    read_broker_properties,
 )
 
 _JAAS: Final = "sasl.jaas.config"
@@ -79,7 +78,7 @@ def _is_generated_config(path: str) -> bool:
     try:
         status = os.lstat(path)
         is_trusted = stat.S_ISREG(status.st_mode) and status.st_uid in (0, os.geteuid())
-        return is_trusted and is_server_config([*map(normalize_key, read_properties(path))])
+        return is_trusted and is_server_config([*map(normalize_key, read_broker_properties(path))])
     except (OSError, ConfigError):
         return False
 
@@ -122,9 +121,9 @@ class ServerProperties:
     """The configuration of a broker or controller. Every method raises ConfigError if a setting is unusable."""
 
     def __init__(self, path: str) -> None:
-        entries, as_java = read_properties_variants(path)
+        entries = read_broker_properties(path)
         self.path = path
-        self._entries = {normalize_key(key): entry for key, entry in (as_java or entries).items()}
+        self._entries = {normalize_key(key): entry for key, entry in entries.items()}
         self._values = _BrokerValues(self._entries, path, self._entries)
         if not is_server_config(self._entries):
             raise ConfigError(

@@ -8,7 +8,7 @@ from pathlib import Path
 from typing import Any, Final
 
 from ktui.adapters.common.errors import ConfigError
-from ktui.adapters.common.text_files import read_text
+from ktui.adapters.common.text_files import encoding_error, read_bytes
 
 _EXCERPT_LENGTH: Final = 80
 """The number of characters of an invalid object that an error quotes, so that the user can find it."""
@@ -16,10 +16,10 @@ _EXCERPT_LENGTH: Final = 80
 
 def read_json(path: str | Path) -> object:
     """Read and parse a JSON file. Raises ConfigError that names the file and the location of the error."""
-    return parse_json_document(read_text(path), path)
+    return parse_json_document(read_bytes(path), path)
 
 
-def parse_json_document(text: str, path: str | Path, *, numbers_as_text: bool = False) -> object:
+def parse_json_document(text: str | bytes, path: str | Path, *, numbers_as_text: bool = False) -> object:
     """Parse the text of a JSON file. Raises ConfigError that names `path` and the location of the error.
 
     With `numbers_as_text`, numbers are returned as strings exactly as written, such as `7.10` and `1e5`.
@@ -30,6 +30,8 @@ def parse_json_document(text: str, path: str | Path, *, numbers_as_text: bool = 
     except json.JSONDecodeError as error:
         location = f"line {error.lineno}, column {error.colno}"
         raise ConfigError(f"{path} is not valid JSON: {location}: {_lowercase_first(error.msg)}.") from None
+    except UnicodeDecodeError as error:
+        raise encoding_error(error, str(path)) from None
     except _DuplicateKeyError as error:
         raise ConfigError(f"{path}: {error}.") from None
     except RecursionError:

@@ -1,10 +1,12 @@
-"""Reads user-supplied text files, with or without a byte-order mark and with any line endings."""
+"""Reads user-supplied text files: UTF-8 with an optional byte-order mark, and any line endings."""
 
 from __future__ import annotations
 
 import codecs
+import io
 import json
 import re
+import sys
 from pathlib import Path
 from typing import Any, Final
 
@@ -13,8 +15,10 @@ from ktui.adapters.common.formats import format_limit
 
 UTF_8_BOM: Final = codecs.BOM_UTF8
 """The byte-order mark that Notepad and Excel put at the start of UTF-8 files."""
-_TYPOGRAPHIC_QUOTES: Final = re.compile(r"[\u2018-\u201f«»\x84\x91-\x94]")
-"""The quotes that word processors insert. The last five are Windows-1252 quotes decoded as ISO-8859-1."""
+STANDARD_INPUT: Final = "/dev/stdin"
+"""The path that the command line passes for `-`."""
+_TYPOGRAPHIC_QUOTES: Final = re.compile(r"[\u2018-\u201f«»]")
+"""The quotes that word processors insert."""
 _UTF_16_BOMS: Final = (codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)
 _MAX_FILE_BYTES: Final = 64 << 20
 _ADVICE: Final = "save it as UTF-8"
@@ -25,12 +29,17 @@ _pipe_contents: Final[dict[Path, bytes]] = {}
 """The data read from pipes such as `-c <(…)`. It is cached because a pipe is empty when it is read again."""
 
 
-def read_text(path: str | Path, *, largest: int = _MAX_FILE_BYTES, otherwise: str | None = None) -> str:
+def read_text(path: str | Path, *, largest: int = _MAX_FILE_BYTES) -> str:
     """Read a user's text file and decode it with `decode_text_file`.
 
     Raises ConfigError that names the file, the cause and the fix.
     """
-    return decode_text_file(read_bytes(path, largest=largest), str(path), otherwise=otherwise)
+    return decode_text_file(read_bytes(path, largest=largest), str(path))
+
+
+def read_pem_text(path: str | Path) -> str:
+    """Read a PEM file. Its blocks are ASCII, so the text around them may be in any encoding. Raises ConfigError."""
+    return decode_text_file(read_bytes(path), str(path), errors="replace")
 
 
 def read_bytes(path: str | Path, *, largest: int = _MAX_FILE_BYTES) -> bytes:
@@ -39,10 +48,13 @@ def read_bytes(path: str | Path, *, largest: int = _MAX_FILE_BYTES) -> bytes:
     """
     try:
         file = Path(path).expanduser()
-        with file.open("rb") as stream:
-            data = stream.read(largest + 1)
-        if file.is_fifo():
-            data = _pipe_contents[file] = data or _pipe_contents.get(file, b"")
+        if str(file) == STANDARD_INPUT:  # It can be a socket, which cannot be opened by name.
+            data = _pipe_contents[file] = _pipe_contents.get(file) or sys.stdin.buffer.read(largest + 1)
+        else:
+            with file.open("rb") as stream:
+                data = stream.read(largest + 1)
+            if file.is_fifo():
+                data = _pipe_contents[file] = data or _pipe_contents.get(file, b"")
     except OSError as error:
         raise ConfigError(f"{path} cannot be read: {(error.strerror or str(error)).lower()}") from None
     except (ValueError, RuntimeError):
@@ -52,25 +64,25 @@ def read_bytes(path: str | Path, *, largest: int = _MAX_FILE_BYTES) -> bytes:
     return data
 
 
-def decode_text_file(data: bytes, what: str, *, otherwise: str | None = None) -> str:
-    """Decode UTF-8, or UTF-16 with a byte-order mark, dropping the mark and normalizing line endings to LF.
+def decode_text_file(data: bytes, what: str, *, encoding: str = "utf-8-sig", errors: str = "strict") -> str:
+    """Decode a file, dropping a byte-order mark and normalizing line endings to LF.
 
-    `otherwise` is the fallback encoding. Raises ConfigError that names `what`, and the line if it is known.
+    Raises ConfigError that names `what` and the line.
     """
     try:
-        text = data.decode("utf-16" if data.startswith(_UTF_16_BOMS) else "utf-8-sig")
+        text = io.TextIOWrapper(io.BytesIO(data), encoding, errors).read()
     except UnicodeDecodeError as error:
-        if error.encoding.startswith("utf-16"):
-            raise ConfigError(f"{what} is corrupt or is not a text file; {_ADVICE}") from None
-        if otherwise is None:
-            line = data.count(b"\n", 0, error.start) + 1
-            raise ConfigError(f"{what}: line {line}: invalid UTF-8; {_ADVICE}") from None
-        text = data.decode(otherwise)
-    if "\0" in text:
-        raise ConfigError(
-            f"{what} {'is saved as UTF-16; ' + _ADVICE if is_utf_16(data) else 'is not a text file'}"
-        )
-    return text.replace("\r\n", "\n").replace("\r", "\n")
+        raise encoding_error(error, what) from None
+    if (at := text.find("\0")) >= 0:
+        line = text.count("\n", 0, at) + 1
+        raise ConfigError(f"{what}: line {line}: a NUL byte, as in a binary or UTF-16 file; {_ADVICE}")
+    return text
+
+
+def encoding_error(error: UnicodeDecodeError, what: str) -> ConfigError:
+    """Return the error for bytes that are not text, with their line."""
+    line = error.object.count(b"\n", 0, error.start) + 1
+    return ConfigError(f"{what}: line {line}: invalid UTF-8; {_ADVICE}")
 
 
 def strip_comments(text: str) -> str:
@@ -88,10 +100,7 @@ def parse_commented_json(text: str) -> Any:
 def typographic_quote_message(text: str, advice: str = 'replace it with "') -> str | None:
     """Return an error message if the text contains a typographic quote, or else None."""
     match = _TYPOGRAPHIC_QUOTES.search(text)
-    if match is None:
-        return None
-    quote = match[0].encode("latin-1").decode("cp1252") if match[0] < "\xa0" else match[0]
-    return f"{quote} is a typographic quote; {advice}"
+    return match and f"{match[0]} is a typographic quote; {advice}"
 
 
 def is_utf_16(beginning: bytes) -> bool:

@@ -8,10 +8,10 @@ from pathlib import Path
 from typing import Final
 
 from ktui.adapters.common.errors import ConfigError
-from ktui.adapters.common.java_properties import read_properties
+from ktui.adapters.common.java_properties import MAX_PROPERTIES_BYTES, read_properties
 from ktui.adapters.common.json_file import parse_json_document, read_json
 from ktui.adapters.common.secret import Secret
-from ktui.adapters.common.text_files import read_text
+from ktui.adapters.common.text_files import read_bytes
 from ktui.adapters.connectors.configuration import ConfigSecrets
 from ktui.adapters.connectors.model import PAUSED, RUNNING, STOPPED
 
@@ -19,6 +19,11 @@ _INITIAL_STATE: Final = "initial_state"
 INITIAL_STATES: Final = (RUNNING, PAUSED, STOPPED)
 _BEFORE_JSON: Final = re.compile(r"(?>\s*+(?://|#|```)[^\n]*+|\s*+/\*(?>(?!\*/).)*+\*/)++\s*+\{", re.DOTALL)
 """Matches comments or a Markdown code fence before the start of a JSON object."""
+_JSON_START: Final = re.compile(r"[\s\0\ufffd]*+(?:\{|\[(?!\s*+[A-Za-z]))")
+"""Matches the start of JSON in any encoding that `json.loads` reads, but not a `[section]`."""
+_ADVICE: Final = (
+    "Provide the config as JSON or as KEY=VALUE lines. From a Kubernetes manifest, take class and config."
+)
 
 
 def read_config(path: str | Path) -> ConfigSecrets:
@@ -52,13 +57,9 @@ def read_initial_state(path: str | Path) -> str | None:
 def read_settings(path: str | Path) -> ConfigSecrets:
     """Read a possibly partial connector config from a file, omitting the name. Raises ConfigError if it is invalid."""
     if _is_json_file(path):
-        found = parse_config_json(read_text(path), path)
+        found = parse_config_json(read_bytes(path), path)
     else:
-        found = {name: entry.value for name, entry in read_properties(path).items()}
-    if found.keys() >= {"apiVersion", "spec"}:
-        raise ConfigError(
-            f"{path} is a Kubernetes YAML manifest. Provide its class and config as JSON or properties."
-        )
+        found = {name: entry.value for name, entry in read_properties(path, advise=lambda _: _ADVICE).items()}
     return {name: Secret(value) for name, value in found.items() if name != "name"}
 
 
@@ -66,15 +67,15 @@ def _is_json_file(path: str | Path) -> bool:
     """Return whether the file holds JSON instead of properties. Raises ConfigError if a comment or fence
     precedes the JSON.
     """
-    text = read_text(path, otherwise="latin-1")
+    text = read_bytes(path, largest=MAX_PROPERTIES_BYTES).decode("utf-8-sig", "replace")
     if _BEFORE_JSON.match(text):
         raise ConfigError(
             f"{path} has a comment or a code fence before the JSON. Remove everything before the first {{."
         )
-    return text.lstrip().startswith(("{", "["))
+    return _JSON_START.match(text) is not None
 
 
-def parse_config_json(text: str, path: str | Path) -> dict[str, str]:
+def parse_config_json(text: str | bytes, path: str | Path) -> dict[str, str]:
     """Parse a connector config from JSON, either at the top level or under `config` as in the REST API.
 
     Raises ConfigError, with a message that starts with `path`, if the JSON is invalid.

@@ -27,7 +27,7 @@ from ktui.adapters.client.batches.record_batch import RecordBatch
 from ktui.adapters.cluster.events import ClusterIdentified, Gap, SourceName, SourceState, Stamp
 from ktui.adapters.cluster.reducer_checkpoint import ReducerCheckpoint
 from ktui.adapters.common.errors import ConfigError
-from ktui.adapters.common.java_properties import read_properties
+from ktui.adapters.common.java_properties import read_broker_properties
 from ktui.adapters.common.steps import run_steps_sync
 from ktui.adapters.metadata_log.decoding.batches import CorruptLogBatchError
 from ktui.adapters.metadata_log.decoding.reader import (
@@ -137,7 +137,7 @@ def scan_segment(data: bytes, ends: set[int]) -> SegmentSpan:
 def _read_cluster_id(path: Path) -> str | None:
     """Return `cluster.id` from a properties file, or None if it cannot be read."""
     try:
-        entry = read_properties(path).get("cluster.id")
+        entry = read_broker_properties(path).get("cluster.id")
     except ConfigError:
         return None
     return None if entry is None else entry.value

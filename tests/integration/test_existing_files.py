@@ -26,7 +26,7 @@ WITH_ADDRESS: Final = ("client.properties", "kcat.conf", "application-flat.yml")
 WITHOUT_ADDRESS: Final = ("provider-env.properties", "provider-file.properties", "nojaas.properties")
 CAUSES: Final = {
     **dict.fromkeys(("application.yml", "kaf.yml", "kafkactl.yml", "rpk.yaml"), "looks like YAML"),
-    "dot.env": "must have no prefix",
+    "dot.env": "looks like an environment file",
     "jaas.conf": "a JAAS file",
     "placeholder.properties": "config.providers=env",
     "secrets.properties": "no Kafka client properties",

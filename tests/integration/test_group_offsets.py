@@ -85,7 +85,7 @@ def test_group_reset_restores_previously_exported_offsets_from_a_csv_file(
     assert saved == f"{group.topic},0,3\n{group.topic},1,2\n"
     group.real.done("group", "reset", group.name, "--to-latest", "--execute")
     file = tmp_path / "offsets.csv"
-    file.write_text(saved.replace(",", ";"), encoding="utf-16")
+    file.write_text(saved.replace(",", ";"), encoding="utf-8-sig")
     group.real.done("group", "reset", group.name, "--from-file", str(file), "--execute")
     assert group.offsets() == {0: 3, 1: 2}
 

@@ -2,23 +2,19 @@
 
 from __future__ import annotations
 
-import codecs
 import random
 from collections.abc import Callable
 from pathlib import Path
 
 from ktui.adapters.common.errors import AdapterError
 
-MARKED = ("utf-8", "utf-8-sig", "utf-16")
-"""Encodings that a reader can detect from the content."""
-UNMARKED = ("utf-16-le", "utf-16-be", "latin-1")
+ACCEPTED = ("utf-8", "utf-8-sig")
+OTHERS = ("utf-16", "utf-16-le", "utf-16-be", "latin-1")
 
 
-def as_saved(text: str, chance: random.Random, encodings: tuple[str, ...] = MARKED) -> bytes:
+def as_saved(text: str, chance: random.Random, encodings: tuple[str, ...] = ACCEPTED) -> bytes:
     """Encode the text with a random encoding and random line endings."""
     lines = text.replace("\n", chance.choice(("\n", "\r\n", "\r")))
-    if "utf-16" in encodings and chance.random() < 0.1:
-        return codecs.BOM_UTF16_BE + lines.encode("utf-16-be")
     return lines.encode(chance.choice(encodings))
 
 
@@ -36,7 +32,7 @@ def check_saved(
         text = texts(chance)
         replace_file(file, as_saved(text, chance))
         assert read(file) == expected, text
-        data = as_saved(text, chance, UNMARKED)
+        data = as_saved(text, chance, OTHERS)
         replace_file(file, data)
         found = read_or_error(read, file)
         if isinstance(found, AdapterError):

@@ -40,3 +40,10 @@ def _collect(ctx: click.Context, args: list[str]) -> tuple[dict[click.Option, se
     values, rest, _ = collector.make_parser(ctx).parse_args(list(args))
     found = ((option, values.get(option.name or "")) for option in options)
     return {option: set(given) if isinstance(given, list) else set() for option, given in found}, rest
+
+
+def input_file(_: click.Context, __: click.Parameter, name: str | None) -> str | None:
+    """Return the path of a file to read, where `-` is standard input. This is a parameter's callback."""
+    from ktui.adapters.common.text_files import STANDARD_INPUT
+
+    return STANDARD_INPUT if name == "-" else name

@@ -100,7 +100,7 @@ def parse_connection_text(text: str) -> Mapping[str, str]:
     Raises ConsentRequiredError instead of resolving a config provider.
     """
     if (file := existing_file(text)) is not None:
-        content = read_text(file, largest=MAX_FILE_BYTES, otherwise="latin-1")
+        content = read_text(file, largest=MAX_FILE_BYTES)
         values = _parse_settings(content)
         if "address" not in values:
             options = "--server-config" if looks_like_server_config(content) else "-b HOST:PORT -c"

@@ -18,7 +18,7 @@ from ktui.adapters.authentication.property_values import PropertyValues
 from ktui.adapters.authentication.security import Security
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.java_properties import PropertyEntry
-from ktui.adapters.common.text_files import read_text
+from ktui.adapters.common.text_files import read_pem_text
 from ktui.tui.profiles.secret_sources import SOURCES, read_secret
 from ktui.tui.profiles.table import ConfigTable
 from ktui.tui.profiles.toml_lines import find_setting_line
@@ -122,7 +122,7 @@ def _resolve_value(table: ConfigTable, name: str, can_prompt: bool) -> str:
 def _read_referenced_file(table: ConfigTable, name: str, text: str) -> str:
     """Return the text of the file that a setting names. Raises ConfigError if it cannot be read."""
     try:
-        return read_text(table.resolve_path(text), otherwise="latin-1")
+        return read_pem_text(table.resolve_path(text))
     except ConfigError as error:
         raise table.error(name, str(error)) from None
 

@@ -53,6 +53,11 @@ _DEFAULT_KEYS: Final = {
     if command.keys
 }
 _MAX_FILE_BYTES: Final = 1 << 20
+_MAX_KEY_PARTS: Final = 100
+_LONG_KEY: Final = re.compile(
+    rf"""(?:\.[ \t]*+(?:[\w-]++|"(?:[^"\\\n]|\\.)*+"|'[^'\n]*+')[ \t]*+){{{_MAX_KEY_PARTS}}}"""
+)
+"""Matches a dotted key that is too long. The memory that tomllib needs grows with the square of its parts."""
 _AT_LINE: Final = re.compile(r"at line (\d+)")
 
 
@@ -122,12 +127,17 @@ def _may_exist(file: Path) -> bool:
 
 def _parse_config(text: str, file: Path) -> Config:
     """Parse and validate the text of `config.toml`. Raises ConfigError if it is invalid."""
+    if (long_key := _LONG_KEY.search(text)) is not None:
+        line = text.count("\n", 0, long_key.start()) + 1
+        raise ConfigError(f"{file}: line {line}: a key has more than {_MAX_KEY_PARTS} parts")
     try:
         values = tomllib.loads(text)
     except tomllib.TOMLDecodeError as error:
         raise ConfigError(f"{file}: {error}{_lookalike_hint(text, str(error))}") from None
     except RecursionError:
         raise ConfigError(f"{file}: lists or tables are nested too deeply") from None
+    except ValueError:
+        raise ConfigError(f"{file}: a number has too many digits") from None
     table = ConfigTable(values, (), str(file), text)
     table.reject_unknown(SETTINGS)
     takes_inline_secrets = bool(table.get_bool("inline_secrets"))

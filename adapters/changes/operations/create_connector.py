@@ -49,7 +49,10 @@ class CreateConnectorOperation(RunningOperation[CreateConnector]):
     verb = "create"
     request = ("POST", "")
     undone_by = "delete"
-    fields = (CONNECTOR, Field("file", "File", metavar="FILE", is_needed=True, is_for_shell=True))
+    fields = (
+        CONNECTOR,
+        Field("file", "File", metavar="FILE", is_needed=True, is_file=True, is_for_shell=True),
+    )
 
     def build_change(self, values: Mapping[str, Any]) -> CreateConnector:
         file = values["file"]

@@ -150,6 +150,8 @@ def _plan_lines(before: Iterations, after: Iterations) -> Iterator[str]:
 
 def _plan_warnings(change: SetUser, before: Iterations, principal: str | None) -> Iterator[str]:
     """Yield warnings about a new user's missing ACLs, or about what happens to the old password."""
+    if not change.user.isascii():
+        yield "This user cannot authenticate: Kafka's SCRAM implementation rejects names with non-ASCII characters."
     if not before:
         name = f"{_PRINCIPAL_PREFIX}{change.user}"
         if change.user.startswith(_PRINCIPAL_PREFIX):

@@ -24,7 +24,6 @@ from ktui.adapters.authentication.certificate_validity import (
     client_certificate_validity,
 )
 from ktui.adapters.authentication.credential_reloader import CredentialReloader
-from ktui.adapters.authentication.login_encoding import LoginEncodingResolver
 from ktui.adapters.authentication.login_limiter import ClusterLoginLimiter
 from ktui.adapters.authentication.oauth import TokenRejectedError
 from ktui.adapters.authentication.security import KerberosLogin, Security, TlsSettings
@@ -130,7 +129,6 @@ class ConnectionOpener:
         self.security = security
         self.tokens = create_token_source(security)
         self.own_certificate = client_certificate_validity(security.tls)
-        self._readings = LoginEncodingResolver(self)
         self._rereading.track(security)
 
     def _apply_tls(self, settings: TlsSettings, context: ssl.SSLContext) -> None:
@@ -174,11 +172,6 @@ class ConnectionOpener:
         controller_wait_s = 0.0 if self.logins.is_proven else self._controller_logins.wait_s
         return max(self.logins.wait_s, controller_wait_s, 0.0 if via is None else via.login_wait_s)
 
-    def allow_other_encoding(self) -> None:
-        """Allow an immediate retry, so that `LoginEncodingResolver` can try the credentials in another encoding."""
-        self.logins.retry_now()
-        self._controller_logins.retry_now()
-
     async def open(self, address: Address, *, timeout_s: float, is_broker: bool = True) -> Connection:
         """Connect, negotiate TLS and API versions, and authenticate. Raises ConnectError with the failed step.
 
@@ -196,7 +189,7 @@ class ConnectionOpener:
         logins.check(address)
         attempt = partial(self._open, address, logins, timeout_s=timeout_s)
         try:
-            return await self._readings.authenticate(attempt)
+            return await attempt()
         except _TokenExpiredError:
             return await attempt(may_renew_token=False)
 

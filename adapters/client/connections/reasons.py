@@ -46,9 +46,10 @@ CLOSED_WITH_PROVEN_SETTINGS = f"the connection was closed; perhaps {_NO_BACKEND}
 SASL_AUTHENTICATION_FAILED = 58
 """Kafka's error code for rejected credentials."""
 _ENCODING_HINT = (
-    "; the username or password contains non-ASCII characters, which Java reads as ISO-8859-1. In the "
-    r"properties file, escape each one as \uXXXX"
+    "; the credentials contain non-ASCII characters, which ktui reads as UTF-8 and Java as ISO-8859-1. If the same "
+    r"file works with Kafka's tools, escape each byte, as in \u00c3\u00bc for ü"
 )
+_SCRAM_NAME_HINT = "; Kafka's SCRAM implementation rejects user names with non-ASCII characters"
 _PRINTABLE = frozenset(string.ascii_letters + string.digits + string.punctuation + " ")
 
 
@@ -189,9 +190,11 @@ def describe_sasl_error(error: BaseException, security: Security, offered: Seque
 
 def _password_hint(credentials: PasswordLogin) -> str:
     """Return a clause about invisible characters or the encoding of rejected credentials, or an empty string."""
+    if credentials.mechanism.startswith("SCRAM") and not credentials.username.isascii():
+        return _SCRAM_NAME_HINT
     if (stray := describe_stray_whitespace(credentials.password)) is not None:
         return f"; the password {stray}"
-    return _ENCODING_HINT if credentials.other else ""
+    return "" if (credentials.username + credentials.password.reveal()).isascii() else _ENCODING_HINT
 
 
 def describe_disconnect(error: BaseException, security: Security, *, is_first: bool) -> str:

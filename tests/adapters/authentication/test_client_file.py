@@ -87,6 +87,16 @@ def test_librdkafka_kerberos_settings_are_accepted(text: str, login: KerberosLog
         ("export KAFKA_TLS=1", "environment file"),
         ("-----BEGIN CERTIFICATE-----", "PEM"),
         (JAAS, "JAAS"),
+    ],
+)
+def test_a_file_of_another_format_is_refused_even_if_the_brokers_are_given(text: str, cause: str) -> None:
+    with pytest.raises(ConfigError, match=f"looks like .*{cause}"):
+        read_security(written(text))
+
+
+@pytest.mark.parametrize(
+    ("text", "cause"),
+    [
         ("broker.id=1", "--server-config"),
         ("sasl.mechanism=PLAIN", "no security.protocol"),
         ("tls: true", "no Kafka client properties"),

@@ -39,7 +39,7 @@ def test_jaas_modules_and_options_are_parsed(text: str, name: str, options: dict
         ('Mod required ="hunter2";', "option 1"),
         ('A required a="hunter2"; B required;', "only one login module"),
         ("Mod required a=“hunter2”;", '^“ is a typographic quote; replace it with "$'),
-        ("Mod required a=„hunter2“;".encode("cp1252").decode("latin-1"), "^„ is a typographic quote"),
+        ("Mod required a=„hunter2“;", "^„ is a typographic quote"),
     ],
 )
 def test_error_for_an_invalid_jaas_config_does_not_reveal_option_values(text: str, reason: str) -> None:

@@ -39,7 +39,7 @@ def test_pem_truststore_is_loaded_regardless_of_encoding_and_line_endings(tmp_pa
             chance.choice(("", "subject=Müller\n", "\n \n")) + CA_FILE + chance.choice(("", "\n\n", "# end"))
         )
         text = text.replace("\n", chance.choice(("\n", "\r\n", "\r", " \n")))
-        encoding = chance.choice(("utf-8", "utf-8-sig", "utf-16", "latin-1"))
+        encoding = chance.choice(("utf-8", "utf-8-sig", "latin-1"))
         file.write_bytes(text.encode(encoding))
         assert read_pem_store(str(file), "x", StorePurpose.TRUST) == CA_FILE, (encoding, text)
     file.write_bytes(DER)
@@ -52,7 +52,7 @@ def test_pem_truststore_is_loaded_regardless_of_encoding_and_line_endings(tmp_pa
         (b"", StorePurpose.TRUST, "is empty"),
         (b"\n", StorePurpose.IDENTITY, "is empty"),
         (CA_FILE.split("\n", 1)[1].encode(), StorePurpose.TRUST, "the -----BEGIN …----- line is missing"),
-        (CA_FILE.encode("utf-16-le"), StorePurpose.TRUST, "is saved as UTF-16; save it as UTF-8"),
+        (CA_FILE.encode("utf-16-le"), StorePurpose.TRUST, "If it is PEM text, save it as UTF-8"),
         (CA_FILE.encode(), StorePurpose.IDENTITY,
          "a certificate but no private key; the PEM file must contain"),
         (CLIENT[KEY_BEGINS:].encode(), StorePurpose.IDENTITY, "no certificate found, only PRIVATE KEY"),

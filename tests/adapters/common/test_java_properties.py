@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from ktui.adapters.common.errors import ConfigError
-from ktui.adapters.common.java_properties import parse_properties, read_properties
+from ktui.adapters.common.java_properties import parse_properties, read_broker_properties, read_properties
 
 
 @pytest.mark.parametrize(
@@ -33,6 +33,7 @@ from ktui.adapters.common.java_properties import parse_properties, read_properti
         (r"a\ b\:c\=d=1", {"a b:c=d": "1"}),
         (r"a=\t\n\r\f\q\"", {"a": '\t\n\r\fq"'}),
         (r"a=\u00fc\u20AC", {"a": "ü€"}),
+        (r"a=\uD83D\uDE00", {"a": "😀"}),
         ("a=1\na=2", {"a": "2"}),
         ("a=1 # not a comment", {"a": "1 # not a comment"}),
         ("=x", {"": "x"}),
@@ -53,11 +54,46 @@ def test_an_invalid_unicode_escape_is_reported_with_its_line(escape: str) -> Non
         parse_properties(f"a=1\nb={escape}", "x")
 
 
-@pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "latin-1"])
-def test_read_properties_accepts_utf_8_and_latin_1(tmp_path: Path, encoding: str) -> None:
-    file = tmp_path / "client.properties"
-    file.write_bytes("a=grün".encode(encoding))
+def test_only_a_brokers_own_file_is_latin_1(tmp_path: Path) -> None:
+    file = tmp_path / "any.properties"
+    file.write_bytes("a=grün".encode())
     assert read_properties(file)["a"].value == "grün"
+    assert read_broker_properties(file)["a"].value == "grÃ¼n"
+    file.write_bytes("b=1\na=grün".encode("latin-1"))
+    assert read_broker_properties(file)["a"].value == "grün"
+    with pytest.raises(ConfigError, match="line 2: invalid UTF-8; save it as UTF-8"):
+        read_properties(file)
+
+
+@pytest.mark.parametrize(
+    ("text", "found"),
+    [
+        ("name: c\nconfig:\n  connector.class: S3Sink", "line 2 looks like YAML"),
+        ("transforms.mask.fields:\n  - card", "line 2 looks like YAML"),
+        ('connector.class: S3Sink\ntasks.max: "1"', "line 2 looks like YAML"),
+        ("topics: [a, b]", "line 1 looks like YAML"),
+        ('{\n"a.b": 1}', "line 1 looks like JSON"),
+        ("# sink\n[connector]\na.b=1", "line 2 looks like TOML or INI"),
+        ('"tasks.max" = "1"', "line 1 looks like TOML or INI"),
+        ("<properties/>", "line 1 looks like XML"),
+        ("export KAFKA_TOPICS=a", "line 1 looks like an environment file"),
+        ("// mine\nClient {\n};", "line 2 looks like a JAAS file"),
+        ("Warehouse sink\nconnector.class=S3Sink", "line 1 looks like plain text"),
+    ],
+)
+def test_a_file_of_another_format_is_refused_with_its_line(tmp_path: Path, text: str, found: str) -> None:
+    (file := tmp_path / "f").write_text(text)
+    with pytest.raises(ConfigError, match=f"f: {found}, not Java properties"):
+        read_properties(file)
+
+
+def test_values_and_known_keys_are_not_mistaken_for_another_format(tmp_path: Path) -> None:
+    (file := tmp_path / "f").write_text(
+        'schema=\\\n  {"a": \\\n  [1]}\ntopics : a\ntasks.max 2\nquery="x"\nname='
+    )
+    assert read_properties(file)["schema"].value == '{"a": [1]}'
+    file.write_text("DB_PASSWORD=x")
+    assert read_properties(file, known=["db_password"])["DB_PASSWORD"].value == "x"
 
 
 def test_an_unreadable_properties_file_is_reported_with_the_reason(tmp_path: Path) -> None:
@@ -70,7 +106,7 @@ def test_an_unreadable_properties_file_is_reported_with_the_reason(tmp_path: Pat
             read_properties(name)
     binary = tmp_path / "store.jks"
     binary.write_bytes(b"\xfe\xed\xfe\xed\0\0\0\2")
-    with pytest.raises(ConfigError, match=r"store\.jks is not a text file"):
+    with pytest.raises(ConfigError, match=r"store\.jks: line 1: invalid UTF-8"):
         read_properties(binary)
 
 
@@ -92,5 +128,7 @@ def test_properties_are_parsed_identically_regardless_of_encoding_and_line_endin
             )
             lines.append(chance.choice(("", "  ")) + key + chance.choice(("=", " = ", ":", "\t")) + value)
         text = "\n".join(lines).replace("\n", chance.choice(("\n", "\r\n", "\r")))
-        file.write_bytes(text.encode(chance.choice(("utf-8", "utf-8-sig", "latin-1", "utf-16"))))
-        assert {key: entry.value for key, entry in read_properties(file).items()} == dict(CLEAN), text
+        file.write_bytes(text.encode(chance.choice(("utf-8", "utf-8-sig"))))
+        assert {key: entry.value for key, entry in read_properties(file, known=["name"]).items()} == dict(
+            CLEAN
+        ), text

@@ -15,34 +15,28 @@ from ktui.adapters.common.text_files import decode_text_file, is_utf_16, read_te
 LETTERS = 'ab=" {}\tü€😀\n'
 
 
-def test_text_is_decoded_identically_regardless_of_encoding_and_line_endings() -> None:
+def test_text_is_decoded_identically_regardless_of_mark_and_line_endings() -> None:
     chance = random.Random(7)
     for _ in range(300):
         text = "x" + "".join(chance.choices(LETTERS, k=chance.randrange(40)))
         saved = text.replace("\n", chance.choice(("\n", "\r\n", "\r")))
-        encoding = chance.choice(("utf-8", "utf-8-sig", "utf-16"))
+        encoding = chance.choice(("utf-8", "utf-8-sig"))
         assert decode_text_file(saved.encode(encoding), "f") == text, (encoding, saved)
-        assert decode_text_file(codecs.BOM_UTF16_BE + saved.encode("utf-16-be"), "f") == text
 
 
 @pytest.mark.parametrize(
     ("data", "message"),
     [
         ("a=1\nb=ü".encode("latin-1"), "f: line 2: invalid UTF-8; save it as UTF-8"),
-        ("a=1".encode("utf-16-le"), "f is saved as UTF-16; save it as UTF-8"),
-        ("a=1".encode("utf-16-be"), "f is saved as UTF-16; save it as UTF-8"),
-        (codecs.BOM_UTF16_LE + b"a", "f is corrupt or is not a text file; save it as UTF-8"),
-        (b"PK\x03\x04 and so on\0", "f is not a text file"),
+        (codecs.BOM_UTF8 + b"\n\xfc", "f: line 2: invalid UTF-8; save it as UTF-8"),
+        ("a=1".encode("utf-16"), "f: line 1: invalid UTF-8; save it as UTF-8"),
+        ("a=1".encode("utf-16-le"), "f: line 1: a NUL byte, as in a binary or UTF-16 file; save it as UTF-8"),
     ],
 )
 def test_an_undecodable_file_is_reported_with_the_cause(data: bytes, message: str) -> None:
     with pytest.raises(ConfigError) as raised:
         decode_text_file(data, "f")
     assert str(raised.value) == message
-
-
-def test_the_fallback_encoding_is_used_for_invalid_utf_8() -> None:
-    assert decode_text_file("grün".encode("latin-1"), "f", otherwise="latin-1") == "grün"
 
 
 def test_utf_16_is_detected_from_the_first_bytes() -> None:

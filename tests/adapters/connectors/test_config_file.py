@@ -46,5 +46,5 @@ def test_connector_json_is_rejected_if_a_comment_or_code_fence_precedes_it(file:
 
 def test_strimzi_manifest_is_not_accepted_as_a_connector_config(file: Path) -> None:
     file.write_text("apiVersion: kafka.strimzi.io/v1beta2\nkind: KafkaConnector\nspec:\n  class: A\n")
-    with pytest.raises(ConfigError, match="is a Kubernetes YAML manifest"):
+    with pytest.raises(ConfigError, match=r"looks like YAML.*From a Kubernetes manifest"):
         read_settings(file)

@@ -53,7 +53,7 @@ def test_connect_form_uses_the_password_to_connect_but_never_saves_it(tmp_path: 
     assert security.login.password.reveal() == 'hun"ter2'
     add_profile(file, "p", result.settings)
     assert "hun" not in file.read_text()
-    assert '"sasl.password" = { prompt = true }' in file.read_text()
+    assert '."sasl.password"]\nprompt = true' in file.read_text()
     assert read_config(file).profile("p").bootstrap_servers == BROKERS
 
 
@@ -94,7 +94,7 @@ def test_connect_form_uses_pasted_keystore_passwords_to_connect_but_never_saves_
     assert entered.target.security.tls.identity is not None
     add_profile(file := tmp_path / "config.toml", "p", entered.settings)
     assert "secret" not in file.read_text()
-    assert file.read_text().count('.password" = { prompt = true }') == 3
+    assert file.read_text().count('.password"]\nprompt = true') == 3
 
 
 def test_pasted_keystore_alias_is_kept_in_the_profile_settings() -> None:

@@ -172,7 +172,7 @@ def test_profile_password_can_be_read_from_a_file_or_a_command(file: Path, tmp_p
     assert password(file, f"{{ command = {command!r} }}") == "from the command"
 
 
-@pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16"])
+@pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig"])
 def test_secret_file_is_read_the_same_regardless_of_encoding_and_line_endings(
     file: Path, tmp_path: Path, encoding: str
 ) -> None:
@@ -322,12 +322,6 @@ def test_incomplete_or_unsupported_client_property_is_rejected_with_its_line(
     assert message in str(raised.value)
 
 
-def test_toml_key_with_thousands_of_dots_is_a_config_error(file: Path) -> None:
-    # Recent versions of tomllib reject the key before ktui sees it.
-    with pytest.raises(ConfigError, match=r"unknown setting|nested too deeply"):
-        profile(file, f"[profiles.p.client]\n{'a.' * 2000}b = 1").security()
-
-
 def test_dotted_java_property_names_need_no_quotes(file: Path) -> None:
     text = """
 [profiles.p.client]
@@ -393,3 +387,18 @@ def test_home_of_another_user_names_the_variable_that_avoids_it(monkeypatch: pyt
         patch.setattr(Path, "stat", deny)
         with pytest.raises(ConfigError, match="XDG_CONFIG_HOME"):
             read_config()
+
+
+@pytest.mark.parametrize(
+    ("text", "cause"),
+    [
+        ("theme = " + "1" * 5000, "a number has too many digits"),
+        ("\n" + "a." * 30_000 + "a = 1", "line 2: a key has more than 100 parts"),
+        ("x = {" + "'a' . " * 30_000 + "a = 1}", "line 1: a key has more than 100 parts"),
+    ],
+    ids=["number", "key", "inline key"],
+)
+def test_config_beyond_a_limit_is_refused(tmp_path: Path, text: str, cause: str) -> None:
+    (tmp_path / "config.toml").write_text(text)
+    with pytest.raises(ConfigError, match=cause):
+        read_config(tmp_path / "config.toml")

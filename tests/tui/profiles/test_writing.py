@@ -59,5 +59,6 @@ def test_a_profile_can_be_added_to_a_file_saved_on_windows(tmp_path: Path) -> No
     assert after.count(b"\n") == after.count(b"\r\n")
     assert set(read_config(file).profiles) == {"a", "b"}
     file.write_bytes(before.encode("utf-16"))
-    add_profile(file, "b", {"bootstrap_servers": ["h:1"]})
-    assert set(read_config(file).profiles) == {"a", "b"}
+    with pytest.raises(ConfigError, match="save it as UTF-8"):
+        add_profile(file, "b", {"bootstrap_servers": ["h:1"]})
+    assert file.read_bytes() == before.encode("utf-16")

@@ -15,6 +15,7 @@ from ktui.adapters.common.errors import ConfigError
 from ktui.tui.cli.context_keys import CHANGE_JSON, VALIDATE_ONLY
 from ktui.tui.cli.exits import print_note, run_command
 from ktui.tui.cli.help_pages import command_path
+from ktui.tui.cli.option_values import input_file
 from ktui.tui.cli.options import connection_options, dry_run_option, require_address
 from ktui.tui.cli.repeated_options import StrictCommand
 
@@ -143,6 +144,7 @@ def _generate_parameters(field: Field) -> Iterator[click.Parameter]:
         yield from secret_options(field)
         return
     complete = partial(_complete_choice, field.choices) if field.choices else None
+    callback = input_file if field.is_file else None
     if not field.option:
         count = -1 if field.is_many else 1
         yield click.Argument(
@@ -151,6 +153,7 @@ def _generate_parameters(field: Field) -> Iterator[click.Parameter]:
             nargs=count,
             required=field.is_needed,
             shell_complete=complete,
+            callback=callback,
         )
         return
     yield click.Option(
@@ -162,6 +165,7 @@ def _generate_parameters(field: Field) -> Iterator[click.Parameter]:
         multiple=field.is_many,
         required=field.is_needed,
         shell_complete=complete,
+        callback=callback,
     )
 
 

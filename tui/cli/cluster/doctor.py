@@ -238,7 +238,7 @@ def _redacted_config() -> str:
     try:
         # A syntax error or a misspelled name could hide a secret from the redaction.
         read_config(config_path())
-        return redact_config(read_text(config_path(), otherwise="latin-1"))
+        return redact_config(read_text(config_path()))
     except ConfigError as error:
         return redact_url_logins(f"# Omitted: {error}\n")
 

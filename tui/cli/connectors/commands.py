@@ -12,6 +12,7 @@ from ktui.tui.cli.connect_option import connect_option, with_connect
 from ktui.tui.cli.csv_output import csv_option
 from ktui.tui.cli.exits import run_command
 from ktui.tui.cli.help_pages import CommandGroup
+from ktui.tui.cli.option_values import input_file
 from ktui.tui.cli.options import connection_options
 
 if TYPE_CHECKING:
@@ -57,7 +58,7 @@ def describe_connector(target: ConnectionConfig, name: str, *, connect: str | No
 
 @connector.command("validate")
 @click.argument("name", metavar="NAME")
-@click.argument("file", metavar="FILE")
+@click.argument("file", metavar="FILE", callback=input_file)
 @connect_option
 @click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")
 @connection_options

@@ -2,10 +2,8 @@
 
 from __future__ import annotations
 
-import asyncio
 import threading
 from collections.abc import Iterator
-from contextlib import nullcontext
 from pathlib import Path
 
 import pytest
@@ -68,56 +66,19 @@ async def test_error_for_a_wrong_password_shows_the_brokers_message() -> None:
     assert await refusal(stub(verdict(58, message))) == message
 
 
-@pytest.mark.parametrize(
-    ("known", "tried"),
-    [
-        ("Schlüssel", ["Schlüssel"]),
-        ("SchlÃ¼ssel", ["Schlüssel", "SchlÃ¼ssel"]),
-        ("x", ["Schlüssel", "SchlÃ¼ssel"]),
-    ],
-)
-async def test_rejected_non_ascii_password_is_retried_as_latin_1_for_java_compatibility(
-    known: str, tried: list[str], tmp_path: Path
-) -> None:
+async def test_rejected_non_ascii_password_costs_one_login_and_gets_a_hint(tmp_path: Path) -> None:
     file = tmp_path / "client.properties"
     file.write_text(PLAIN.replace("s3cret", "Schlüssel"), encoding="utf-8")
     sent: list[str] = []
 
     def judge(request: ReceivedRequest) -> bytes:
         sent.append(request.tail.rpartition(b"\0")[2].decode())
-        return verdict(0 if sent[-1] == known else 58, "no such user")
+        return verdict(58, "no such user")
 
-    now = [0.0]
-    connector = ConnectionOpener(read_security(file), clock=lambda: now[0])
     async with running(node := stub(judge)):
-        for _ in range(2):
-            now[0] += 3600
-            refused = pytest.raises(AuthenticationError, match=r"escape each one as \\uXXXX")
-            with refused if known == "x" else nullcontext():
-                (await connector.open(node.address, timeout_s=5)).abort()
-    # The second connection sends the accepted password first. A rejected password is retried only once.
-    assert sent == [*tried, known if known != "x" else "Schlüssel"]
-
-
-async def test_concurrent_logins_cause_only_one_rejection_while_detecting_the_password_encoding(
-    tmp_path: Path,
-) -> None:
-    file = tmp_path / "client.properties"
-    file.write_text(PLAIN.replace("s3cret", "Schlüssel"), encoding="utf-8")
-    refused: list[bytes] = []
-
-    def judge(request: ReceivedRequest) -> bytes:
-        is_known = request.tail.endswith("SchlÃ¼ssel".encode())
-        refused.extend([] if is_known else [request.tail])
-        return verdict(0 if is_known else 58)
-
-    connector = ConnectionOpener(read_security(file))
-    async with running(node := stub(judge)):
-        for connection in await asyncio.gather(
-            *(connector.open(node.address, timeout_s=5) for _ in range(4))
-        ):
-            connection.abort()
-    assert len(refused) == 1
+        with pytest.raises(AuthenticationError, match=r"ISO-8859-1.*\\u00c3\\u00bc"):
+            await ConnectionOpener(read_security(file)).open(node.address, timeout_s=5)
+    assert sent == ["Schlüssel"]
 
 
 async def test_control_characters_in_a_brokers_sasl_error_are_replaced_with_question_marks() -> None:

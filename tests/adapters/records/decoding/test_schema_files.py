@@ -54,7 +54,7 @@ async def read_again(file: SchemaFile, line: bytes = LINE, before: bytes = b"") 
 @pytest.mark.parametrize("beside", ["Item.avsc", "shop.Item.avsc", "all.AVSC"])
 async def test_an_avro_type_is_resolved_from_a_sibling_file(tmp_path: Path, beside: str) -> None:
     (tmp_path / "order.avsc").write_text(f"/* Ours: https://shop */\n{json.dumps(ORDER)} // the end")
-    (tmp_path / beside).write_text(json.dumps(ITEM), "utf-16")
+    (tmp_path / beside).write_text(json.dumps(ITEM), "utf-8-sig")
     (tmp_path / "broken.avsc").write_text("{")
     file = SchemaFile("ord*", str(tmp_path / "order.avsc"))
     expected = DecodedText(LINE.decode(), TextForm.AVRO, schema="schema order.avsc", type_name="shop.Order")
@@ -65,7 +65,7 @@ async def test_an_avro_type_is_resolved_from_a_sibling_file(tmp_path: Path, besi
 async def test_proto_imports_are_resolved_from_the_parent_directory(tmp_path: Path) -> None:
     for directory in ("shop", "shared"):
         (tmp_path / directory).mkdir()
-    (tmp_path / "shop/order.proto").write_text(ORDER_PROTO.replace("\n", "\r\n"), "utf-16", newline="")
+    (tmp_path / "shop/order.proto").write_text(ORDER_PROTO.replace("\n", "\r\n"), "utf-8-sig", newline="")
     (tmp_path / "shared/item.proto").write_text(ITEM_PROTO)
     path = str(tmp_path / "shop/order.proto")
     expected = DecodedText(

@@ -225,7 +225,7 @@ def test_doctor_fails_for_an_unusable_client_file_even_without_an_address(tmp_pa
     assert "security.protocol" in done.stderr
 
 
-def test_support_bundle_redacts_a_utf_16_config(tmp_path: Path) -> None:
+def test_support_bundle_omits_a_utf_16_config(tmp_path: Path) -> None:
     from ktui.tui.cli.cluster.doctor import _write_bundle
     from ktui.tui.profiles.config import config_path
 

@@ -200,7 +200,7 @@ def test_schema_diff_lists_added_and_removed_fields(stub: StubRegistry) -> None:
 
 def test_schema_check_reports_whether_a_file_is_compatible(stub: StubRegistry, tmp_path: Path) -> None:
     file = tmp_path / "order.avsc"
-    file.write_text(json.dumps(order(CURRENCY, {"name": "shop", "type": "string"})), encoding="utf-16")
+    file.write_text(json.dumps(order(CURRENCY, {"name": "shop", "type": "string"})), encoding="utf-8-sig")
     path = "/compatibility/subjects/orders-value/versions/2"
     stub.responses[path] = {"is_compatible": False}
     done = run(stub, "check", "orders-value", str(file))

@@ -1,0 +1,35 @@
+"""Recognizes files that are mistaken for Java properties, as which almost any text parses."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable
+from typing import Final
+
+PEM: Final = "a PEM file"
+JAAS: Final = "a JAAS file"
+_FORMATS: Final = (
+    (PEM, r"-----BEGIN "),
+    (JAAS, r"[\w.]++\s*+\{"),
+    ("JSON", r"\{"),
+    ("XML", r"<"),
+    ("TOML or INI", r"""\[|["'][\w.-]++["'] *+="""),
+    ("YAML", r"""[\w-]++:$|- |---$|["']?[\w.-]++["']?: ++(?:["'[]|[|>][-+]?$)"""),
+    ("an environment file", r"(?:export )?[A-Z]++_[A-Z_]++="),
+    ("plain text", r"[^\s.=:\\]++(?!\s*+[=:])(?:\s|$)"),
+)
+"""Each format's name, and the start of a typical line."""
+
+
+def find_other_format(text: str, entry_lines: Iterable[int]) -> tuple[str, int] | None:
+    """Return the name of the format that the text is in and the line that shows it, or None for properties.
+
+    Only the lines on which entries begin count, because a continued value can hold JSON or SQL.
+    """
+    lines = text.split("\n")
+    starts = {number: lines[number - 1].strip() for number in sorted(entry_lines)}
+    for name, pattern in _FORMATS:
+        for number, line in starts.items():
+            if re.match(pattern, line):
+                return name, number
+    return None
