@@ -29,13 +29,14 @@ from ktui.adapters.backups.group_offsets import TopicGroups, read_topic_groups
 from ktui.adapters.backups.unread_bytes import SizeCheck
 from ktui.adapters.backups.verification import Progress
 from ktui.adapters.client.client import KafkaClient, all_values
+from ktui.adapters.client.held_back import wait_for_held_back
 from ktui.adapters.client.protocol.topic_settings import topic_settings
 from ktui.adapters.client.reader import PartitionReader
 from ktui.adapters.client.requests.config_values import ConfigSource
 from ktui.adapters.client.retries import RetryPolicy
 from ktui.adapters.client.time_lookup.lookup import TimeLookup
 from ktui.adapters.client.time_lookup.results import InconclusiveLookupError, KnownResult, offset_or_end
-from ktui.adapters.client.types import OffsetSpec, TopicDescription, TopicPartition
+from ktui.adapters.client.types import TopicDescription, TopicPartition
 from ktui.adapters.cluster.topic_ids import topic_id_text
 from ktui.adapters.cluster.topic_names import is_internal_name
 from ktui.adapters.common.errors import AdapterError, AuthorizationError, ConfigError, GuardError
@@ -50,7 +51,6 @@ T = TypeVar("T")
 FAILOVER_TIMEOUTS: Final = 6
 """The number of request timeouts for which a backup or restore waits for a new leader."""
 _MAX_THROTTLE_S: Final = 600.0
-_POLL_INTERVAL_S: Final = 0.2
 _MAX_NAME_LENGTH: Final = 120
 
 
@@ -64,6 +64,8 @@ class BackupOptions:
     bytes_per_s: int | None = None
     from_ms: int | None = None
     checks_space: bool = True
+    needs_open_transactions: bool = True
+    """Whether the records of open transactions count as missing, as they do if the topic is about to be deleted."""
 
 
 @frozen
@@ -80,11 +82,15 @@ class BackupResult:
     """The leader epoch of each partition when the backup began."""
     unexplained_offsets: int = field(default=0, repr=False, compare=False)
     """The number of offsets without a record that neither transactions nor the cleanup policy account for."""
+    lacks_only_uncommitted: bool = False
+    """Whether the offsets that the header lists as held back are known to include no committed record."""
+    is_in_doubt: bool = False
+    """Whether a coordinator has failed, or other brokers contradict the metadata from which the topic was read."""
 
     @property
     def is_complete(self) -> bool:
         """Whether the file holds every committed record up to the high watermarks, or its key's newer record."""
-        return not self.trailer.gaps and not self.header.held_back
+        return not self.trailer.gaps and (self.lacks_only_uncommitted or not self.header.held_back)
 
 
 def default_file_name(topic: str) -> str:
@@ -157,7 +163,7 @@ async def back_up_topic(
     reader = PartitionReader(client, topic, read_committed=True, max_throttle_s=_MAX_THROTTLE_S, retry=retry)
     # The groups come before the end offsets, so that no restored group skips a record.
     groups = await read_topic_groups(client, topic)
-    ranges, share = await _read_ranges(reader, options)
+    ranges, share, is_whole = await _read_ranges(reader, options)
     header = await _read_header(client, topic, ranges, groups)
     reserved = RESERVED_BYTES if options.checks_space else 0
     try:
@@ -181,29 +187,32 @@ async def back_up_topic(
             path = _incomplete_path(options.path) if trailer.gaps else options.path
             file_bytes = await asyncio.to_thread(writer.finish, trailer, path)
             epochs = tuple(partition.leader_epoch for partition in topic.partitions)
-            return BackupResult(path, file_bytes, header, trailer, writer.file_end, epochs, holes)
+            is_in_doubt = groups.has_failed or (topic.doubt is not None and topic.doubt.is_dispute)
+            return BackupResult(
+                path, file_bytes, header, trailer, writer.file_end, epochs, holes, is_whole, is_in_doubt
+            )
     except OSError as error:
         raise ConfigError(f"Cannot write {options.path}: {error.strerror or error}.") from None
 
 
-async def _read_ranges(reader: PartitionReader, options: BackupOptions) -> tuple[list[PartitionRange], float]:
-    """Return the offsets to copy and their share of the topic, after waiting for open transactions to end."""
+async def _read_ranges(
+    reader: PartitionReader, options: BackupOptions
+) -> tuple[list[PartitionRange], float, bool]:
+    """Return the offsets to copy, their share of the topic, and whether no needed record is held back after a wait."""
     logs = _by_partition(await reader.ranges())
     watermarks = [max(log.offsets.stop, log.held_back.stop) for log in logs]
-    ends = [log.offsets.stop for log in logs]
-    clock = asyncio.get_running_loop().time
-    deadline = clock() + options.timeout_s
-    while ends != watermarks and clock() < deadline:
-        await asyncio.sleep(_POLL_INTERVAL_S)
-        stable = _by_partition(await reader.list_offsets(reader.partitions, OffsetSpec.LATEST))
-        ends = [max(end, min(*limits)) for end, *limits in zip(ends, stable, watermarks, strict=True)]
+    held_back = {partition: log.held_back for partition, log in enumerate(logs)}
+    stable = await wait_for_held_back(
+        reader, held_back, options.timeout_s, includes_open=options.needs_open_transactions
+    )
+    ends = [end.offset for end in _by_partition(stable)]
     starts = [log.offsets.start for log in logs]
     all_offsets = sum(ends) - sum(starts)
     if options.from_ms is not None:
         starts = await _offsets_at_time(reader, options.from_ms, ends)
-    return list(map(PartitionRange, starts, ends, watermarks)), (sum(ends) - sum(starts)) / max(
-        1, all_offsets
-    )
+    share = (sum(ends) - sum(starts)) / max(1, all_offsets)
+    is_whole = not any(end.hides_records for end in stable.values())
+    return list(map(PartitionRange, starts, ends, watermarks)), share, is_whole
 
 
 async def _offsets_at_time(reader: PartitionReader, at_ms: int, ends: Sequence[int]) -> list[int]:

@@ -24,6 +24,8 @@ class TopicGroups:
     errors: list[str] = field(default_factory=list)
     active: list[str] = field(default_factory=list)
     """The groups in `offsets` that have members. Brokers before Kafka 2.6 do not list this."""
+    has_failed: bool = False
+    """Whether one of the errors is neither a denial nor an unsupported request."""
 
 
 async def read_topic_groups(client: KafkaClient, topic: TopicDescription) -> TopicGroups:
@@ -31,6 +33,7 @@ async def read_topic_groups(client: KafkaClient, topic: TopicDescription) -> Top
     directory = GroupDirectory(client, (broker.id for broker in (await client.metadata()).brokers))
     read = await read_topic_offsets(directory, topic.name, range(len(topic.partitions)))
     found = TopicGroups(errors=[f"{gap.where}: {gap.reason}" for gap in read.gaps])
+    found.has_failed = any(not (gap.is_denied or gap.is_unsupported) for gap in read.gaps)
     for one in read.groups:
         if one.group.type is GroupType.SHARE:
             found.share_groups.append(one.group.name)

@@ -79,6 +79,18 @@ class PartitionReader:
         )
         self.leaders = self._fetcher.leaders
         self._read_committed = read_committed
+        self._max_throttle_s = max_throttle_s
+        self._retry = retry
+
+    def uncommitted(self) -> PartitionReader:
+        """Return a reader with the same settings that also reads past the last stable offset."""
+        return PartitionReader(
+            self.client,
+            self.description,
+            read_committed=False,
+            max_throttle_s=self._max_throttle_s,
+            retry=self._retry,
+        )
 
     @classmethod
     async def open(cls, client: KafkaClient, name: str, *, read_committed: bool) -> PartitionReader:

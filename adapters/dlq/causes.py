@@ -169,14 +169,21 @@ class CauseCounter:
         self._damage: dict[int, str] = {}
 
     async def step(
-        self, brokers: TopicAccess, state_folder: Path, cluster_id: str | None, *, within_s: float = inf
+        self,
+        brokers: TopicAccess,
+        state_folder: Path,
+        cluster_id: str | None,
+        *,
+        within_s: float = inf,
+        wait_s: float = 0.0,
     ) -> CauseReport:
         """Read more of the topic for about `within_s` seconds and return the counts so far.
 
-        Raises AdapterError if the topic cannot be read.
+        `wait_s` limits the wait for records behind an open transaction. Raises AdapterError if the topic cannot be
+        read.
         """
         log = await TopicLog.open(brokers, self.topic)
-        spans = await log.spans()
+        spans = await log.committed_spans(wait_s)
         if log.id != self._topic_id or any(self._is_outdated(*item) for item in spans.items()):
             self._reset(log.id)
         for partition, span in spans.items():

@@ -9,6 +9,7 @@ from collections.abc import AsyncIterator, Iterator, Mapping, Sequence
 from typing import Final, NamedTuple, Protocol, Self
 
 from ktui.adapters.client.client import KafkaClient
+from ktui.adapters.client.held_back import wait_for_held_back
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.reader import OffsetOutOfRangeError, PartitionReader, ReadableRange
 from ktui.adapters.client.retries import RetryPolicy
@@ -99,6 +100,16 @@ class TopicLog:
             partition: result.held_back for partition, result in readable.items() if result.held_back
         }
         return {partition: result.offsets for partition, result in readable.items()}
+
+    async def committed_spans(self, wait_s: float) -> dict[int, range]:
+        """Return `spans` after a wait for committed records. Offsets of open transactions do not count as held back."""
+        spans = await self.spans()
+        for partition, end in (await wait_for_held_back(self.reader, self.held_back, wait_s)).items():
+            spans[partition] = range(spans[partition].start, end.offset)
+            rest = range(end.offset, self.held_back.pop(partition).stop)
+            if end.hides_records:
+                self.held_back[partition] = rest
+        return spans
 
     async def read_block(self, partition: int, offsets: range, size: int = SMALL_BLOCK_BYTES) -> RecordBlock:
         """Fetch the first block of records in a partition's offset range."""

@@ -48,11 +48,18 @@ class GapKind(StrEnum):
     INFERRED_PARTITION = "inferred-partition"
     START_PAST_END = "start-past-end"
     START_COMPACTED = "start-compacted"
+    UNCOMMITTED = "uncommitted"
+    """Transactions were still open, and held back only their own records."""
 
 
-_HARMLESS_GAPS: Final = frozenset({GapKind.START_PAST_END, GapKind.START_COMPACTED})
-"""The kinds that leave a result complete, because no record exists there."""
-START_GAPS: Final = _HARMLESS_GAPS | {GapKind.START_UNKNOWN, GapKind.START_DELETED}
+_EMPTY_STARTS: Final = frozenset({GapKind.START_PAST_END, GapKind.START_COMPACTED})
+_HARMLESS_GAPS: Final = _EMPTY_STARTS | {GapKind.UNCOMMITTED}
+"""The kinds that leave a result complete, because no committed record exists there."""
+_EXPECTED_GAPS: Final = frozenset(
+    {GapKind.START_DELETED, GapKind.RECORDS_DELETED, GapKind.INFERRED_PARTITION}
+)
+"""The kinds that retention or the user's own choice causes."""
+START_GAPS: Final = _EMPTY_STARTS | {GapKind.START_UNKNOWN, GapKind.START_DELETED}
 _RANK: Final = {kind: rank for rank, kind in enumerate(GapKind)}
 
 
@@ -70,6 +77,8 @@ class Gap:
     """The error that makes the partitions unavailable."""
     names_topic: bool = False
     """Whether the gap is part of a search of several topics, so that its text must name the topic."""
+    is_expected: bool = False
+    """Whether retention or a limit that the user set explains the gap, so that it does not fail a command."""
 
     @property
     def clause(self) -> str:
@@ -118,6 +127,11 @@ class ReadAccount:
     def is_complete(self) -> bool:
         """Return whether the result has every requested record."""
         return not self.missed
+
+    @property
+    def is_as_requested(self) -> bool:
+        """Return whether nothing is missing, apart from what retention or the user's own limits have left out."""
+        return all(gap.is_expected for gap in self.missed)
 
     @property
     def why_incomplete(self) -> str | None:
@@ -188,6 +202,7 @@ def account_for(view: _Read) -> ReadAccount:
         # The records after the limit were not requested.
         gaps = [gap for gap in gaps if gap.kind is not GapKind.UNREAD]
     read = tuple(place.partition for place in view.places if place.is_read and not _was_never_read(place))
+    gaps = [replace(gap, is_expected=True) if _is_expected(view, gap) else gap for gap in gaps]
     gaps.sort(key=lambda gap: _RANK[gap.kind])
     is_read_through = _is_read_through(view, gaps)
     is_confirmed = all(each.doubt is None for each in view.topics or (view,))
@@ -203,6 +218,14 @@ def account_for(view: _Read) -> ReadAccount:
         is_confirmed,
         offsets,
     )
+
+
+def _is_expected(view: _Read, gap: Gap) -> bool:
+    # The latest record of a key can be in any gap, however few results are wanted.
+    has_enough = view.stopped is StopReason.MAX and (
+        gap.kind is GapKind.STOPPED or not view.spec.query.latest_per_key
+    )
+    return gap.kind in _EXPECTED_GAPS or (has_enough and gap.kind is not GapKind.CORRUPT)
 
 
 def _starts_at_beginning(view: _Read) -> bool:
@@ -286,13 +309,24 @@ def _skipped_gaps(view: _Read, selected: Sequence[PartitionPosition]) -> Iterato
     """Yield the gaps of offsets that are blocked, deleted or corrupt."""
     topic, counts = view.spec.topic, view.counts
     unreadable = sum(place.offsets.unreadable for place in view.places)
+    uncommitted = sum(place.held_back for place in selected if place.holds_only_uncommitted)
+    blocked = counts.held_back - uncommitted
     for kind, total, amount, fate, partitions in (
         (
             GapKind.OPEN_TRANSACTION,
-            counts.held_back,
-            counted(counts.held_back, "offset"),
-            f"{plural(counts.held_back, 'is', 'are')} blocked by an open transaction",
-            tuple(place.partition for place in selected if place.held_back),
+            blocked,
+            counted(blocked, "offset"),
+            f"{plural(blocked, 'is', 'are')} blocked by an open transaction",
+            tuple(
+                place.partition for place in selected if place.held_back and not place.holds_only_uncommitted
+            ),
+        ),
+        (
+            GapKind.UNCOMMITTED,
+            uncommitted,
+            counted(uncommitted, "offset"),
+            f"{plural(uncommitted, 'was', 'were')} not committed yet",
+            tuple(place.partition for place in selected if place.held_back and place.holds_only_uncommitted),
         ),
         (
             GapKind.RECORDS_DELETED,
@@ -374,7 +408,7 @@ def _shortfall_gaps(view: _Read, selected: Sequence[PartitionPosition]) -> Itera
             f"fewer than the last {counted(start.count, 'record')} were read in {name_partitions(short)}, "
             "where compaction or transactions left offsets without records"
         )
-        yield Gap(GapKind.START_UNKNOWN, view.spec.topic, reason, short)
+        yield Gap(GapKind.START_UNKNOWN, view.spec.topic, reason, short, is_expected=True)
 
 
 def _matching_gaps(view: _Read) -> Iterator[Gap]:

@@ -14,6 +14,7 @@ from ktui.adapters.records.query_spec import RecordCounts
 from ktui.adapters.records.record import Record
 from ktui.adapters.records.tail_spec import TailSpec
 from ktui.adapters.records.tail_status import (
+    Bottleneck,
     PartitionerEvidence,
     PartitionPosition,
     StopReason,
@@ -26,8 +27,8 @@ if TYPE_CHECKING:
     from ktui.adapters.records.decoding.format_sample import Samples
 
 __all__ = [
-    "PartitionPosition", "PartitionerEvidence", "RecordWindow", "StopReason", "TailCounts", "TailProgress",
-    "TailSnapshot", "TailState",
+    "Bottleneck", "PartitionPosition", "PartitionerEvidence", "RecordWindow", "StopReason", "TailCounts",
+    "TailProgress", "TailSnapshot", "TailState",
 ]  # fmt: skip
 
 

@@ -64,6 +64,8 @@ class TailSpec:
     """The fetch rate limit across all brokers, or None for no limit."""
     isolation: Isolation = Isolation.READ_COMMITTED
     """The isolation level. The default hides aborted records, whereas READ_UNCOMMITTED shows everything in the log."""
+    wait_s: float = 0.0
+    """How long a tail that does not follow waits for records behind an open transaction or on a failed broker."""
     kept_bytes: int = DEFAULT_BUFFER_BYTES
     """The memory limit for matched records. Beyond it, the oldest records are dropped and counted."""
     longest_value: int | None = 1 << 16

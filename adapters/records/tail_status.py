@@ -37,6 +37,15 @@ class StopReason(StrEnum):
     """The tail cannot continue. `TailSnapshot.sentence` gives the reason."""
 
 
+class Bottleneck(StrEnum):
+    """The limit that keeps a tail from reading faster."""
+
+    RATE_LIMIT = "rate limit"
+    QUOTA = "quota"
+    OUTPUT = "output"
+    """The receiver does not take the records as fast as they are fetched."""
+
+
 @frozen
 class TailCounts:
     """Exact counters for a tail, where `matched == shown + dropped` and `matched <= seen` always hold.
@@ -71,6 +80,7 @@ class TailCounts:
     """The rate of records seen over the last few seconds."""
     older: int = 0
     """The number of matched records that are older than the start time, which is a position and not a filter."""
+    bottleneck: Bottleneck | None = None
 
 
 @frozen
@@ -125,4 +135,5 @@ class PartitionPosition:
     offsets: OffsetAccount = OffsetAccount()
     is_start_compacted: bool = False
     """Whether compaction has removed the record at the requested start offset."""
-    has_structural_damage: bool = False
+    holds_only_uncommitted: bool = False
+    """Whether `held_back` is known to include no committed record."""

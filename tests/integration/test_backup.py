@@ -316,7 +316,7 @@ def test_backup_is_marked_incomplete_if_records_are_deleted_before_being_copied(
     with backup_in_progress(real, topic, Path(file), "30k") as process:
         delete_records(real, topic, 990)
         errors = process.communicate(timeout=SERVER_PATIENCE_S)[1]
-    assert (process.returncode, "to 989" in errors, Path(file).exists()) == (1, True, False), errors
+    assert (process.returncode, "to 989" in errors, Path(file).exists()) == (2, True, False), errors
     words = ("topic", "restore", f"{file}.incomplete", "--as", f"{topic}-copy", "--execute")
     assert "--allow-gaps" in real.refused(3, *words)
     real.done(*words, "--allow-gaps")
@@ -435,7 +435,7 @@ def test_topic_deletion_is_refused_if_an_open_transaction_leaves_the_backup_inco
         assert writer.flush(SERVER_PATIENCE_S) == 0
         real.produce(topic, 4)
         ran = real.ktui("topic", "backup", topic, file, "--json", "--timeout", "3")
-        assert (ran.returncode, json.loads(ran.stdout)["held_back"]) == (1, 5)
+        assert (ran.returncode, json.loads(ran.stdout)["held_back"]) == (2, 5)
         words = ("topic", "delete", topic, "--confirm", topic, "--backup", str(real.state), "--timeout", "3")
         assert "open transaction" in real.refused(3, *words)
     assert real.client.topic(topic)

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Final
 
 from ktui.adapters.common.formats import counted
-from ktui.adapters.records.tail_snapshot import StopReason, TailSnapshot, TailState
+from ktui.adapters.records.tail_snapshot import Bottleneck, StopReason, TailSnapshot, TailState
 from ktui.adapters.records.tail_start import Earliest, LastRecords, Latest, Since, Start
 from ktui.tui.text.formats import age, first_few, size_with_unit
 
@@ -14,6 +14,8 @@ LONG_S: Final = 3.0
 """The minimum remaining time for which a search's estimate is announced."""
 _MAX_NAMED_TOPICS: Final = 8
 _NEARLY_ALL: Final = 0.995
+_BEHIND_S: Final = 5.0
+"""How long a backlog must take to read before a tail counts as behind."""
 _LARGE_BYTES: Final = 1_000_000_000
 
 
@@ -78,6 +80,29 @@ def describe_other_partitions(view: TailSnapshot) -> str | None:
         f"Reading about {size_with_unit(coverage.others.bytes or 0)} from the other partitions, in case a producer "
         "wrote the key there. To read only the key's partition, pass --partitioner auto."
     )
+
+
+def describe_backlog(view: TailSnapshot, raise_limit: str) -> str | None:
+    """Describe how far a tail that follows is behind and why, or return None if it keeps up.
+
+    `raise_limit` is the sentence that says how to raise the rate limit.
+    """
+    counts, left = view.counts, view.progress.seconds_left
+    is_running = view.spec.follows and view.stopped is None
+    if not (is_running and counts.behind) or (left is not None and left < _BEHIND_S):
+        return None
+    behind = f"{counted(counts.behind, 'record')} behind"
+    match counts.bottleneck:
+        case Bottleneck.RATE_LIMIT:
+            limit = (view.spec.bytes_per_s or 0) / 1e6
+            return f"{behind}: the rate limit is {limit:.4g} MB/s. {raise_limit}"
+        case Bottleneck.QUOTA:
+            return f"{behind}: the brokers' quota limits the read rate."
+        case Bottleneck.OUTPUT:
+            return f"{behind}: the output is slower than the topic."
+    if not counts.records_per_s:
+        return None  # The account names the partitions that cannot be read.
+    return f"{behind}: the network or the CPU limits reading to {counts.bytes_per_s / 1e6:.1f} MB/s."
 
 
 def describe_topic_matches(view: TailSnapshot) -> str | None:

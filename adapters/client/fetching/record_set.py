@@ -6,7 +6,6 @@ from collections.abc import Sequence
 from typing import Final, NamedTuple
 
 from ktui.adapters.client.batches.record_batch import RecordBatch
-from ktui.adapters.client.batches.verified import DamageKind
 from ktui.adapters.client.requests.fetch_wire import FetchedPartition
 from ktui.adapters.common.errors import ProtocolError
 
@@ -24,11 +23,6 @@ class Damage(NamedTuple):
     @property
     def reason(self) -> str:
         return f"corrupt on broker {self.broker}: {self.cause}"
-
-    @property
-    def is_structural(self) -> bool:
-        """Whether the sequence of batches is broken, and not just the contents of some."""
-        return self.cause not in (DamageKind.CHECKSUM, OUTCOME_UNKNOWN)
 
     def __str__(self) -> str:
         first, last = self.offsets[0], self.offsets[-1]

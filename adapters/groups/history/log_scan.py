@@ -11,15 +11,13 @@ from collections.abc import Iterator, Sequence
 from typing import Final
 
 from ktui.adapters.client.batches.compiled_reader import RawRecord, decompress_records, iter_record_chunks
+from ktui.adapters.client.batches.markers import is_commit_marker
 from ktui.adapters.client.batches.record_batch import LEGACY, RecordBatch
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.common.steps import Steps, StepTimer
 from ktui.adapters.groups.history.commits import CommitColumns, Commits, decode_commit_key, read_commit
 from ktui.adapters.groups.history.generations import GroupMetadataRecord
 
-_COMMIT: Final = 1
-"""The control record type that marks a committed transaction."""
-_TYPE_AT: Final = 2
 _COMMIT_KEYS: Final = (b"\0\0", b"\0\1")
 """The key prefixes of offset commit records."""
 
@@ -105,8 +103,11 @@ class LogScan:
     def _scan_marker(self, data: bytes, batch: RecordBatch) -> None:
         """Record whether a control batch commits or aborts its producer's transaction."""
         for raw in _iter_records(data, batch, None):
-            kind = int.from_bytes((raw.key or b"")[_TYPE_AT : _TYPE_AT + 2], "big")
-            self._markers[batch.producer_id] = (kind == _COMMIT, raw.offset, batch.max_timestamp)
+            self._markers[batch.producer_id] = (
+                is_commit_marker(data, batch),
+                raw.offset,
+                batch.max_timestamp,
+            )
 
     def _scan_data_batch(self, data: bytes, batch: RecordBatch) -> None:
         """Collect the group's commits and metadata records from a batch, unless its transaction is aborted or open."""

@@ -7,6 +7,8 @@ import time
 from collections import deque
 from typing import Final
 
+from ktui.adapters.records.tail_status import Bottleneck
+
 _BURST_S: Final = 0.25
 """The number of seconds of budget that may be used at once after a pause."""
 _MIN_FETCH_BYTES: Final = 1 << 14
@@ -16,6 +18,7 @@ _UNLIMITED_FETCH_BYTES: Final = 5 << 20
 _MAX_PARTITION_BYTES: Final = 1 << 21
 _LARGER_THAN_BATCHES: Final = 1 << 24
 _RATE_WINDOW_S: Final = 3.0
+_NEAR_LIMIT: Final = 0.8
 _SAMPLE_INTERVAL_S: Final = 0.2
 
 
@@ -36,6 +39,7 @@ class BandwidthLimiter:
         self._balance = float(bytes_per_s or 0) * _BURST_S
         self._refilled_at = time.monotonic()
         self._changed = asyncio.Event()
+        self._throttled_until = 0.0
 
     def set(self, bytes_per_s: int | None) -> None:
         """Change the limit, or remove it with None, and wake any waiting readers."""
@@ -62,6 +66,21 @@ class BandwidthLimiter:
         """Deduct a response of `count` bytes from the budget."""
         if self.bytes_per_s is not None:
             self._balance -= count
+
+    def record_throttle(self, seconds: float) -> None:
+        """Record that a broker's quota delays the next fetch."""
+        self._throttled_until = max(self._throttled_until, time.monotonic() + seconds + _RATE_WINDOW_S)
+
+    def bottleneck(self, bytes_per_s: float, *, is_delivering: bool) -> Bottleneck | None:
+        """Return the limit that holds a tail to its recent rate, or None if none of them does."""
+        if self.bytes_per_s is not None and bytes_per_s >= _NEAR_LIMIT * self.bytes_per_s:
+            return Bottleneck.RATE_LIMIT
+        if time.monotonic() < self._throttled_until:
+            return Bottleneck.QUOTA
+        if is_delivering:
+            return Bottleneck.OUTPUT
+        # One large batch can use up more than the seconds over which the rate is measured.
+        return Bottleneck.RATE_LIMIT if self.bytes_per_s is not None and self._balance < 0 else None
 
     async def ready(self) -> None:
         """Wait until the budget allows the next fetch."""

@@ -203,7 +203,6 @@ class TailContext:
         for cursor in self.cursors.values():
             cursor.lost, cursor.damaged, cursor.was_truncated = 0, 0, False
             cursor.offsets, cursor.is_start_compacted = OffsetAccount(), False
-            cursor.has_structural_damage = False
 
     def reset_positions(self) -> None:
         """Discard in-flight work and clear every partition's position, so that start offsets are looked up again."""
@@ -215,7 +214,9 @@ class TailContext:
         for cursor in self.cursors.values():
             cursor.start = cursor.position = cursor.stop = cursor.end_withheld_at = None
             cursor.last_epoch, cursor.is_added, cursor.is_out_of_range = -1, False, False
-            cursor.pending_from = cursor.missing_start = cursor.why_start_unknown = None
+            cursor.pending_from = cursor.missing_start = cursor.why_start_unknown = cursor.hides_records = (
+                None
+            )
             cursor.seen, cursor.reaches_back = 0, False
         self.wake.set()
 
@@ -349,6 +350,7 @@ class TailContext:
         """Return the current record and byte counts and rates."""
         now = time.monotonic()
         cursors = self.cursors.values()
+        bytes_per_s = self._byte_meter.per_s(self.bytes, now)
         return TailCounts(
             seen=self.seen,
             matched=self.matched,
@@ -359,9 +361,10 @@ class TailContext:
             lost=self.lost,
             damaged=self.damaged,
             bytes=self.bytes,
-            bytes_per_s=self._byte_meter.per_s(self.bytes, now),
+            bytes_per_s=bytes_per_s,
             records_per_s=self._record_meter.per_s(self._total_seen, now),
             older=self.older,
+            bottleneck=self.budget.bottleneck(bytes_per_s, is_delivering=self._is_delivering),
         )
 
     def sample_rates(self) -> bool:

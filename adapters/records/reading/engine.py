@@ -29,6 +29,7 @@ from ktui.adapters.records.reading.deletion import DeletionEvidence
 from ktui.adapters.records.reading.delivery import deliver_records
 from ktui.adapters.records.reading.denying_leaders import DenyingLeaders
 from ktui.adapters.records.reading.lookup import TopicLookup
+from ktui.adapters.records.reading.open_transactions import settle_transactions
 from ktui.adapters.records.reading.partition_cursor import PartitionCursor
 from ktui.adapters.records.reading.positioning import reset_out_of_range
 from ktui.adapters.records.reading.reader import FETCH_TIMEOUT_S, BrokerReader
@@ -48,7 +49,7 @@ _METADATA_RETRY_S: Final = 0.25
 _UNKNOWN_TOPIC_GRACE_S: Final = 1.0
 """The time that a topic must be unknown to count as missing, because a broker may not know about it yet."""
 _GIVE_UP_AFTER_S: Final = 15.0
-"""The time that a bounded tail waits for unreadable partitions once all others are done."""
+"""The least time that a bounded tail waits for unreadable partitions once all others are done. It spans an election."""
 _LAST_ATTEMPT_S: Final = 3.0
 """The last part of that time. It is longer than the backoff, so that every partition gets an attempt in it."""
 _NO_LEADER: Final = "there is currently no leader"
@@ -135,6 +136,7 @@ class TailEngine:
             if context.stopped is None and self._needs_sampling():
                 await self._learn_partitioner()
             context.select_partitions()
+            await settle_transactions(context, self._pool)
             self._update_readers()
             self._finish_if_done()
             self.update_state()
@@ -143,7 +145,7 @@ class TailEngine:
 
     async def _position_partitions(self) -> None:
         context = self.state
-        remaining_s = _GIVE_UP_AFTER_S - self._idle_s()
+        remaining_s = self._give_up_after_s - self._idle_s()
         has_cancelled = await self._starts.cancel_obsolete()
         if remaining_s >= 0 or has_cancelled:
             self._starts.start(is_last_attempt=remaining_s < _LAST_ATTEMPT_S)
@@ -382,10 +384,14 @@ class TailEngine:
                 context.finish(StopReason.END, "Reached the end.")
         elif remaining and all(cursor.is_truncated or self._is_blocked(cursor) for cursor in remaining):
             self._idle_since = now if self._idle_since is None else self._idle_since
-            if now - self._idle_since > _GIVE_UP_AFTER_S and self._starts.is_idle:
+            if now - self._idle_since > self._give_up_after_s and self._starts.is_idle:
                 self._give_up(remaining)
         else:
             self._idle_since = None
+
+    @property
+    def _give_up_after_s(self) -> float:
+        return max(_GIVE_UP_AFTER_S, self.state.spec.wait_s)
 
     def _idle_s(self) -> float:
         """Return how long a bounded tail has had only unreadable partitions left."""

@@ -55,6 +55,8 @@ class PartitionCursor:
     is_deferred: bool = False
     """True while the partition is not fetched, because the search key's own partition has priority."""
     has_match: bool = False
+    hides_records: bool | None = None
+    """Whether open transactions hold back more than their own records, or None until that has been checked."""
     is_out_of_range: bool = False
     reaches_back: bool = False
     """True if the start is a number of offsets before the end, and has not yet been adjusted for gaps."""
@@ -98,7 +100,6 @@ class PartitionCursor:
     offsets: OffsetAccount = field(default_factory=OffsetAccount)
     """The account of the offsets scanned since `start`."""
     is_start_compacted: bool = False
-    has_structural_damage: bool = False
     read_in_epoch: int = NOTHING
     """The partition's leader epoch when the last batch was fetched."""
     is_overdue: bool = False
@@ -129,9 +130,10 @@ class PartitionCursor:
 
     @property
     def is_read_through(self) -> bool:
-        """Return whether all records that existed when reading began have been scanned."""
+        """Return whether all records that were committed when reading began have been scanned."""
         reached = self.position if self.pending_from is None else self.pending_from
-        return reached is not None and self.first_end is not None and reached >= self.first_end
+        end = self.stop if self.hides_records is False else self.first_end
+        return reached is not None and end is not None and reached >= end
 
     @property
     def has_readable_backlog(self) -> bool:
@@ -245,7 +247,7 @@ class PartitionCursor:
             seen=self.seen,
             offsets=self.offsets,
             is_start_compacted=self.is_start_compacted,
-            has_structural_damage=self.has_structural_damage,
+            holds_only_uncommitted=self.hides_records is False,
         )
 
 

@@ -445,6 +445,7 @@ class BrokerReader:
     async def _wait_out_throttle(self, seconds: float) -> None:
         """Report that the broker throttled this client, and sleep for the throttle time."""
         self._context.note(f"Broker {self.node} throttled this client for {seconds:.3g}s (quota exceeded).")
+        self._context.budget.record_throttle(seconds)
         await asyncio.sleep(seconds)
 
     async def _scan_or_fail(self, sets: Sequence[RecordSet], generation: int) -> None:
@@ -498,7 +499,6 @@ class BrokerReader:
         context, spec = self._context, self._context.spec
         for damage in fetched.damage_before(cursor.stop):
             self._report_damage(cursor.partition, str(damage))
-            cursor.has_structural_damage |= damage.is_structural
         if spec.start == Offset(fetched.offset):
             cursor.is_start_compacted = account_for_offsets(fetched, fetched.offset + 1).compacted > 0
         if fetched.batches and fetched.batches[0].has_no_time and context.filter.has_time_range:

@@ -73,6 +73,9 @@ async def find_newer_records(cluster: TailedCluster, record: Record) -> NewerRec
                 async for batch in records:
                     last.extend(batch[-_MAX_RETAINED:])
     view = engine.state.view()
-    counts, is_all = view.counts, view.account.is_complete
+    counts = view.counts
+    is_all = (
+        view.account.is_complete and not counts.held_back
+    )  # An open transaction may yet commit a newer record.
     cursor = engine.state.cursors.get(record.partition)
     return NewerRecords(counts.matched, tuple(last), is_all, cursor.position if is_all and cursor else None)

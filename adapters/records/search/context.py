@@ -87,6 +87,7 @@ class SearchContext(TailContext):
 
     def _total_counts(self, counts: Sequence[TailCounts]) -> TailCounts:
         """Return the search's counters, with the read statistics summed over all topics."""
+        bytes_per_s = sum(topic.bytes_per_s for topic in counts)
         return replace(
             self.counts(),
             seen=sum(topic.seen for topic in counts),
@@ -97,7 +98,8 @@ class SearchContext(TailContext):
             lost=sum(topic.lost for topic in counts),
             damaged=sum(topic.damaged for topic in counts),
             bytes=sum(topic.bytes for topic in counts),
-            bytes_per_s=sum(topic.bytes_per_s for topic in counts),
+            bytes_per_s=bytes_per_s,
+            bottleneck=self.budget.bottleneck(bytes_per_s, is_delivering=self._is_delivering),
             records_per_s=sum(topic.records_per_s for topic in counts),
         )
 

@@ -268,3 +268,18 @@ async def test_backup_keeps_the_records_read_before_the_topic_was_deleted(
     assert (result.is_complete, files(path)) == (False, [f"{path.name}.incomplete"])
     assert [(gap.partition, gap.start, gap.end) for gap in result.trailer.gaps] == [(16, 0, 1)]
     assert await values(result) == [b"a"] * 16
+
+
+@pytest.mark.parametrize(
+    ("has_plain_record", "needs_open", "is_complete"),
+    [(False, False, True), (True, False, False), (False, True, False)],
+)
+async def test_records_of_an_open_transaction_are_missing_only_from_a_backup_before_a_deletion(
+    cluster: LogCluster, path: Path, has_plain_record: bool, needs_open: bool, is_complete: bool
+) -> None:
+    (log,) = cluster.topics["orders"]
+    log.begin_transaction()
+    if has_plain_record:
+        log.append([(None, b"d")])
+    result = await take_backup(cluster, path, needs_open_transactions=needs_open)
+    assert (result.is_complete, await values(result)) == (is_complete, [b"a", b"b", b"c"])

@@ -108,7 +108,8 @@ def search(tools: Mapping[str, Tool], cluster: BenchCluster, figures: Figures, r
         )
         commands[java.name] = Command(in_parallel([f"{consumer} | grep ^{WANTED}:"]), FOUND)
     time_interleaved(commands, figures, "search", runs)
-    time_interleaved({"ktui": tail(tools["ktui"], cluster, SEARCHED)}, figures, "search_one", runs)
+    by_key = tail(tools["ktui"], cluster, SEARCHED, "--partitioner", "auto")
+    time_interleaved({"ktui": by_key}, figures, "search_one", runs)
 
 
 def dead_address(tools: Mapping[str, Tool], cluster: BenchCluster, figures: Figures, runs: int) -> None:

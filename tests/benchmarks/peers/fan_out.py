@@ -28,7 +28,7 @@ def measure_search(tools: Mapping[str, Tool], cluster: BenchCluster, figures: Fi
     if "kcat" in tools:
         commands["kcat"] = kcat_and_grep(tools["kcat"], cluster, TOPICS)
     time_interleaved(commands, figures, "search_many", runs)
-    by_key = tail(tools["ktui"], cluster, "step-*", times=len(TOPICS))
+    by_key = tail(tools["ktui"], cluster, "step-*", "--partitioner", "auto", times=len(TOPICS))
     time_interleaved({"ktui": by_key}, figures, "search_many_one", runs)
 
 

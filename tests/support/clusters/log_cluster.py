@@ -97,7 +97,10 @@ class FakePartition:
             for offset, (key, value) in enumerate(records, self.high_watermark)
         ]
         data = batch(
-            made, codec=codec, attributes=attributes, producer_id=PRODUCER_ID if attributes else producer_id
+            made,
+            codec=codec,
+            attributes=attributes,
+            producer_id=PRODUCER_ID if attributes and producer_id < 0 else producer_id,
         )
         offsets, timestamps = range(made[0].offset, made[-1].offset + 1), [one.timestamp for one in made]
         values = () if attributes & _CONTROL else [one.value for one in made]
@@ -166,6 +169,15 @@ class FakePartition:
         """Append one record in a transaction that stays open."""
         self.open_from = self.high_watermark
         self.append([(key, value)], attributes=_TRANSACTIONAL)
+
+    def append_other_transaction(self, *, commits: bool | None) -> None:
+        """Append a second producer's record behind the open transaction, and its marker unless `commits` is None."""
+        other = PRODUCER_ID + 1
+        self.append([(None, b"other")], attributes=_TRANSACTIONAL, producer_id=other)
+        if commits is not None:
+            self.append(
+                [(bytes([0, 0, 0, commits]), b"")], attributes=_TRANSACTIONAL | _CONTROL, producer_id=other
+            )
 
     def end_transaction(self, *, commit: bool) -> None:
         assert self.open_from is not None

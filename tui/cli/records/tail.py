@@ -30,6 +30,7 @@ from ktui.tui.cli.exits import run_command
 from ktui.tui.cli.help_pages import CliCommand
 from ktui.tui.cli.options import connection_options, require_address
 from ktui.tui.cli.param_types import Bytes
+from ktui.tui.cli.reports.gaps import allow_incomplete_option
 
 T = TypeVar("T")
 _TWO_KEY_OPTIONS = "--key and --key-regex cannot be used together. Move one of the conditions to --where."
@@ -152,6 +153,7 @@ _TWO_KEY_OPTIONS = "--key and --key-regex cannot be used together. Move one of t
     is_flag=True,
     help="Keep the latest record of each key, drop deleted keys, and then apply the filters.",
 )
+@allow_incomplete_option
 @connection_options
 def tail(
     target: ConnectionConfig,
@@ -175,6 +177,8 @@ def tail(
     are listed at the end.
 
     With one --key, ktui reads the key's partition first, and then the others. Add --partitioner to skip the others.
+
+    Exits 2 if records may be missing, after waiting up to --timeout for them.
     """
     from ktui.adapters.common.decoded_text import TextForm
     from ktui.tui.cli.records.tail_runner import query_topic, tail_topic
@@ -192,7 +196,8 @@ def tail(
     if fields and query.count_by is not None:
         raise click.UsageError("--fields cannot be used with a count. Name the fields with --count-by.")
     chosen = _parse_field_options(fields) or (DEFAULT_FIELDS if as_csv else ())
-    spec, read = replace(spec, query=query), tail_topic if query.is_plain else query_topic
+    spec = replace(spec, query=query, wait_s=target.timeout_s)
+    read = tail_topic if query.is_plain else query_topic
     run_command(
         lambda: read(target, spec, as_json=as_json, key_form=TextForm.TEXT, fields=chosen, as_csv=as_csv)
     )

@@ -9,13 +9,15 @@ from typing import Final
 from ktui.adapters.common.formats import and_more
 from ktui.adapters.records.account import START_GAPS, GapKind
 from ktui.adapters.records.tail_snapshot import TailSnapshot
+from ktui.tui.lists.search_messages import describe_backlog
 
 _GRACE_S: Final = 3.0
-"""How long reads must fail before they are reported. An ordinary leader change is shorter."""
+"""How long reads must fail or lag before they are reported. An ordinary leader change is shorter."""
 _REPEAT_S: Final = 60.0
 """The pause between notes that differ only in numbers, as retries and throttling do. The summary lists the rest."""
 _BLOCKED_S: Final = 30.0
 """How long one transaction must block a partition before it is reported. Most commit within seconds."""
+_RAISE_LIMIT: Final = "Raise it with --max-bytes-per-second."
 
 
 class LiveNotes:
@@ -32,6 +34,9 @@ class LiveNotes:
         self._has_reported_older = False
         self._blocked_since: dict[tuple[str, int, int | None], float] = {}
         """When each open transaction was first seen, by topic, partition and last stable offset."""
+        self._backlog_due_at: float | None = None
+        """When the backlog is reported next, or None while the tail keeps up."""
+        self._has_reported_backlog = False
 
     def take(self, view: TailSnapshot, now: float) -> list[str]:
         """Return the messages that are new since the previous snapshot."""
@@ -48,6 +53,7 @@ class LiveNotes:
             *self._lasting_messages(view, notes),
             *self._transaction_messages(view, now),
             *self._outage_messages(view, now),
+            *self._backlog_messages(view, now),
         ]
 
     def _lasting_messages(self, view: TailSnapshot, notes: list[str]) -> list[str]:
@@ -75,6 +81,24 @@ class LiveNotes:
         self._blocked_since |= dict.fromkeys(overdue, inf)
         topics = {topic for topic, _, _ in overdue}
         return [gap.message for gap in view.account.of_kind(GapKind.OPEN_TRANSACTION) if gap.topic in topics]
+
+    def _backlog_messages(self, view: TailSnapshot, now: float) -> list[str]:
+        """Return a message each minute while the tail is behind, and one when it has caught up."""
+        message = describe_backlog(view, _RAISE_LIMIT)
+        if message is None:
+            if self._has_reported_backlog and (view.counts.behind or view.stopped):
+                return []
+            has_caught_up = self._has_reported_backlog
+            self._has_reported_backlog = False
+            self._backlog_due_at = None
+            return ["The tail has caught up."] if has_caught_up else []
+        if self._backlog_due_at is None:
+            self._backlog_due_at = now + _GRACE_S
+        if now < self._backlog_due_at:
+            return []
+        self._has_reported_backlog = True
+        self._backlog_due_at = now + _REPEAT_S
+        return [f"The tail is {message}"]
 
     def _outage_messages(self, view: TailSnapshot, now: float) -> list[str]:
         running = {

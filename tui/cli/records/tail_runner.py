@@ -24,6 +24,7 @@ from ktui.adapters.cluster.mirror_topics import is_mirror_topic
 from ktui.adapters.cluster.topic_names import is_internal_name
 from ktui.adapters.common.data_formats import TEXT_FORMATS, DataFormat, RecordFormats
 from ktui.adapters.common.decoded_text import TextForm
+from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.live.broker_lookup import BrokerLookup, create_broker_lookup
 from ktui.adapters.parsing.timestamps import format_timestamp_ms, iso_utc
 from ktui.adapters.records.account import GapKind
@@ -31,6 +32,7 @@ from ktui.adapters.records.filters.hints import syntax_hint
 from ktui.adapters.records.keys import KeyFormat
 from ktui.adapters.records.query_spec import RecordField
 from ktui.adapters.records.reading.context import TailContext
+from ktui.adapters.records.reading.engine import UnreadablePartitionsError
 from ktui.adapters.records.reading.record_buffer import RecordQueue
 from ktui.adapters.records.reading.start import TailedCluster, stream_tail
 from ktui.adapters.records.record import Record
@@ -44,6 +46,7 @@ from ktui.tui.cli.output import AsyncStdout
 from ktui.tui.cli.progress_line import ProgressLine
 from ktui.tui.cli.records import tail_json, tail_text
 from ktui.tui.cli.records.tail_notes import LiveNotes
+from ktui.tui.cli.reports.gaps import completeness_exit_code, report_completeness
 from ktui.tui.exports import record_json
 from ktui.tui.exports.csv_table import csv_line
 from ktui.tui.exports.line_chunks import line_chunks
@@ -143,6 +146,10 @@ class SearchProgress:
         """Update the display from a snapshot. Without a filter nothing is shown, because the records themselves
         show progress.
         """
+        is_blocked = view.counts.held_back and not (view.counts.behind or view.spec.follows)
+        if is_blocked and not self._is_hidden and sys.stderr.isatty():
+            self._line.show("Checking records behind an open transaction")
+            return
         if self._is_hidden or (view.spec.filter.matches_all and view.spec.query.is_plain):
             return
         if not self._is_long and (estimate_text := describe_search_estimate(view)) is not None:
@@ -255,7 +262,9 @@ async def _print_counts(runner: QueryRunner, *, as_json: bool, as_csv: bool) -> 
     from ktui.tui.cli.records.tail_counts import count_output
 
     view = runner.view
-    if view.spec.query.count_by is not None and (view.counts.matched or view.stopped is StopReason.END):
+    has_counted = view.counts.matched or view.stopped is StopReason.END
+    error = runner.state.error
+    if view.spec.query.count_by is not None and (has_counted or (error and _has_partial_result(view, error))):
         pieces = count_output(runner.counts(), view, as_json=as_json, as_csv=as_csv)
         while text := "".join(islice(pieces, _RECORDS_PER_WRITE)):
             await AsyncStdout().write_bytes(text.encode("utf-8", "backslashreplace"))
@@ -311,11 +320,18 @@ def _finish(engine: ActiveTail, *, as_json: bool, printed: Collection[str]) -> i
     if error is not None and as_json:
         print_error(str(error))
     _print_summary(view, stopped, as_json=as_json, printed=printed)
-    if error is not None:
+    if error is not None and not _has_partial_result(view, error):
         return exit_code_for(error)
-    if any(place.has_structural_damage for topic in view.topics or (view,) for place in topic.places):
-        return ExitCode.NO_CONNECTION  # Scripts rely on the code of a malformed response.
-    return ExitCode.REFUSED if stopped is StopReason.DELETED else ExitCode.DONE
+    if stopped is StopReason.DELETED:
+        return ExitCode.REFUSED
+    report = completeness_exit_code if as_json else report_completeness
+    return report(is_complete=error is None and view.account.is_as_requested)
+
+
+def _has_partial_result(view: TailSnapshot, error: AdapterError) -> bool:
+    """Return whether the only failure is that of some partitions, and the records of the others were printed."""
+    has_failed = view.account.of_kind(GapKind.FAILED, GapKind.TOPIC_DELETED) or view.spec.query.latest_per_key
+    return isinstance(error, UnreadablePartitionsError) and not has_failed
 
 
 def _record_formatter(

@@ -94,7 +94,7 @@ def tail_summary(view: TailSnapshot, stopped: StopReason) -> str:
             ("dropped", counts.dropped),
             ("lost", counts.lost),
             ("unreadable ranges", counts.damaged),
-            ("waiting for open transactions", counts.held_back),
+            ("behind open transactions", counts.held_back),
         )
         if number
     ]

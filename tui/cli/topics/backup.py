@@ -31,6 +31,7 @@ from ktui.tui.cli.changes.run_change import obtain_confirmation, print_plan_note
 from ktui.tui.cli.exits import ExitCode, print_error, print_note, run_command
 from ktui.tui.cli.guarded_clusters import with_known_profiles
 from ktui.tui.cli.printing import print_change_result, print_lines, print_text
+from ktui.tui.cli.reports.gaps import report_completeness
 from ktui.tui.text.backups import backup_summary
 from ktui.tui.text.formats import percent
 from ktui.tui.text.sanitise import safe
@@ -52,6 +53,7 @@ def run_backup_command(target: ConnectionConfig, given: dict[str, Any]) -> None:
         given["bytes_per_s"],
         from_ms,
         checks_space=not given["skip_space_check"],
+        needs_open_transactions=False,
     )
     run_command(lambda: _back_up(target, given["name"], options, as_json=given["as_json"]))
 
@@ -84,7 +86,7 @@ async def _back_up(target: ConnectionConfig, name: str, options: BackupOptions, 
         (print_change_result if result.is_complete else print_error)(safe(backup_summary(result)))
     for warning in warnings:
         print_note(safe(warning))
-    return ExitCode.DONE if result.is_complete else ExitCode.UNHEALTHY
+    return report_completeness(is_complete=result.is_complete and not result.is_in_doubt)
 
 
 def run_restore_command(target: ConnectionConfig, given: dict[str, Any]) -> None:

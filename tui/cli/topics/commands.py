@@ -254,12 +254,13 @@ def diff_topics(
 )
 @click.option("--skip-space-check", is_flag=True, help="Continue even if the disk seems too small.")
 @click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")
+@allow_incomplete_option
 @connection_options
 def back_up_topic(target: ConnectionConfig, **given: Any) -> None:
     """Save a topic's records, configs and group offsets to a new file.
 
-    Nothing in the cluster is changed. Exits 1 if records are missing from the file, because they were deleted
-    during the backup, or because a transaction stayed open for longer than --timeout.
+    Nothing in the cluster is changed. Exits 2 if records or groups may be missing from the file, for example
+    because an open transaction held back other records for longer than --timeout.
     """
     from ktui.tui.cli.topics.backup import run_backup_command
 

@@ -27,7 +27,7 @@ from ktui.adapters.records.tail_start import (
     Start,
     StartOffsets,
 )
-from ktui.tui.lists.search_messages import describe_search_progress
+from ktui.tui.lists.search_messages import describe_backlog, describe_search_progress
 from ktui.tui.text.formats import UNKNOWN, number, rate
 from ktui.tui.text.labels import ABSENT, EMPTY
 from ktui.tui.text.sanitise import safe
@@ -66,6 +66,7 @@ _MAX_NUMBER_BYTES: Final = 8
 _FOLLOWING_LABEL: Final = "following"
 _GAPS_SHOWN_ELSEWHERE: Final = frozenset({GapKind.INFERRED_PARTITION, GapKind.STOPPED, GapKind.UNDECODED})
 """The gaps that the title or the filter's hints explain."""
+_RAISE_LIMIT: Final = "Raise it with :rate-limit."
 _MIN_SHOWN_RATE: Final = 50_000
 """The read rate from which the status line shows the rate, in bytes per second."""
 
@@ -495,6 +496,8 @@ def footnote_lines(view: TailSnapshot | None, failure: str | None) -> tuple[Line
     gaps = view.account.of_kind(*START_GAPS, *(() if view.stopped else (GapKind.UNAVAILABLE,)))
     unsaid = [gap for gap in gaps if gap.clause not in (view.sentence or "")]
     lines += [(TextRun(safe(gap.message), Tone.WARN),) for gap in unsaid[:2]]
+    if view.counts.bottleneck is not None and (backlog := describe_backlog(view, _RAISE_LIMIT)):
+        lines.append((TextRun(backlog, Tone.WARN),))
     is_idle = view.state in (TailState.ENDED, TailState.WAITING) and not view.counts.behind
     has_no_matches = is_idle and view.counts.seen and not view.counts.matched
     filter_hint = syntax_hint(view.spec.filter) if has_no_matches else None

@@ -95,7 +95,13 @@ def _start_backup(
     """Start the backup on the feed's thread. Unlike with `run_on_feed`, cancelling the result stops it."""
 
     async def run(cluster: LiveCluster) -> BackupResult:
-        options = BackupOptions(path, cluster.target.timeout_s, cluster.target.mask_rules, bytes_per_s)
+        options = BackupOptions(
+            path,
+            cluster.target.timeout_s,
+            cluster.target.mask_rules,
+            bytes_per_s,
+            needs_open_transactions=False,
+        )
         with sending_as(Purpose.ESSENTIAL):
             return await back_up_by_name(cluster.operator.admin, name, options, progress)
 

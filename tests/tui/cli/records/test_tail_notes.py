@@ -6,10 +6,19 @@ from dataclasses import replace
 import pytest
 
 from ktui.adapters.records.reading.start import stream_tail
-from ktui.adapters.records.tail_snapshot import PartitionPosition, StopReason, TailCounts, TailSnapshot
+from ktui.adapters.records.tail_snapshot import (
+    Bottleneck,
+    PartitionPosition,
+    StopReason,
+    TailCounts,
+    TailProgress,
+    TailSnapshot,
+)
 from ktui.adapters.records.tail_spec import TailSpec
+from ktui.adapters.records.tail_start import EARLIEST
 from ktui.tui.cli.records.tail_notes import LiveNotes
 from ktui.tui.cli.records.tail_runner import SearchProgress, _print_summary
+from ktui.tui.views.tail.lines import footnote_lines
 from tests.support.clusters.log_cluster import LogCluster
 from tests.support.virtual_time import run_virtual
 
@@ -82,3 +91,41 @@ def test_tail_summary_does_not_repeat_an_earlier_notice(
     run_virtual(run(), monkeypatch)
     errors = capsys.readouterr().err
     assert (errors.count("truncated to offset 3"), errors.count("Not printed yet.")) == (1, 1)
+
+
+def behind(bottleneck: Bottleneck | None, seconds_left: float = 80) -> TailSnapshot:
+    counts = TailCounts(behind=800_000, bytes_per_s=3e6, records_per_s=3_000, bottleneck=bottleneck)
+    return replace(HEALTHY, counts=counts, progress=TailProgress(0, 800_000, seconds_left))
+
+
+@pytest.mark.parametrize(
+    ("bottleneck", "cause"),
+    [
+        (Bottleneck.RATE_LIMIT, "the rate limit is 10 MB/s. Raise it with --max-bytes-per-second."),
+        (Bottleneck.QUOTA, "the brokers' quota limits the read rate."),
+        (Bottleneck.OUTPUT, "the output is slower than the topic."),
+        (None, "the network or the CPU limits reading to 3.0 MB/s."),
+    ],
+)
+def test_tail_reports_a_lasting_backlog_each_minute_and_then_its_end(bottleneck, cause) -> None:
+    notes, message = LiveNotes(), f"The tail is 800,000 records behind: {cause}"
+    assert [notes.take(behind(bottleneck), now) for now in (0, 4, 30, 70)] == [[], [message], [], [message]]
+    assert notes.take(behind(bottleneck, seconds_left=1), 71) == []
+    assert [notes.take(HEALTHY, now) for now in (72, 73)] == [["The tail has caught up."], []]
+
+
+def test_short_backlog_is_not_reported() -> None:
+    notes = LiveNotes()
+    views = [behind(None), HEALTHY, behind(None), behind(None, seconds_left=1), behind(None, seconds_left=1)]
+    assert not any(notes.take(view, 5 * step) for step, view in enumerate(views))
+
+
+async def test_rate_limit_is_named_as_the_cause_of_a_backlog_in_the_console_too() -> None:
+    cluster = LogCluster()
+    (log,) = cluster.create("orders")
+    for _ in range(100):
+        log.append([(None, bytes(10_000))])
+    async with stream_tail(cluster, TailSpec("orders", EARLIEST, bytes_per_s=20_000)) as (engine, _):
+        await asyncio.sleep(4)
+        (line,) = footnote_lines(engine.view, None)
+    assert line[0].text.endswith("records behind: the rate limit is 0.02 MB/s. Raise it with :rate-limit.")

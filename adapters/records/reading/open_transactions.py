@@ -1,0 +1,36 @@
+"""The last step of a tail that does not follow: waiting for the records that open transactions hold back."""
+
+from __future__ import annotations
+
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.held_back import wait_for_held_back
+from ktui.adapters.records.reading.context import TailContext
+
+
+async def settle_transactions(run: TailContext, pool: BrokerPool) -> None:
+    """Once all else is delivered, move each held-back partition's stop as far as waiting allows."""
+    cursors = [cursor for cursor in run.cursors.values() if cursor.is_read]
+    held_back = {
+        cursor.partition: range(cursor.stop, cursor.first_end)
+        for cursor in cursors
+        if cursor.stop is not None and cursor.first_end is not None
+        if cursor.held_back and cursor.hides_records is None
+    }
+    is_read = all(cursor.is_done and cursor.pending_from is None for cursor in cursors)
+    if not held_back or not is_read or run.is_delivering or run.stopped is not None:
+        return
+
+    async def pace(size: int) -> None:
+        run.count_bytes(size)
+        await run.budget.ready()
+
+    generation = run.generation
+    ends = await wait_for_held_back(run.reader(pool, read_committed=True), held_back, run.spec.wait_s, pace)
+    if generation != run.generation:
+        return
+    for partition, end in ends.items():
+        cursor = run.cursors[partition]
+        cursor.hides_records = end.hides_records
+        if end.offset > held_back[partition].start:
+            cursor.stop = cursor.end = end.offset
+    run.is_dirty = True

@@ -1,0 +1,153 @@
+"""`ktui tail` exits 2 if records may be missing, and first waits for those that it can still get."""
+
+from __future__ import annotations
+
+import asyncio
+import json
+from collections.abc import Callable
+from dataclasses import replace
+from types import SimpleNamespace
+
+import click
+import pytest
+
+from ktui.adapters.common.decoded_text import TextForm
+from ktui.adapters.records.filters.parser import parse_filter
+from ktui.adapters.records.query_spec import RecordQuery
+from ktui.adapters.records.tail_spec import TailSpec
+from ktui.adapters.records.tail_start import EARLIEST, Offset
+from ktui.tui.cli.records import tail_runner
+from ktui.tui.cli.records.tail import tail
+from tests.support.clusters.log_cluster import FakePartition, LogCluster
+
+WAIT_S = 10.0
+SPEC = TailSpec("orders", EARLIEST, follows=False, bytes_per_s=None, wait_s=WAIT_S)
+COUNT = replace(SPEC, query=RecordQuery(count_by=()))
+EVERY_READ = pytest.mark.parametrize("spec", [SPEC, COUNT, replace(SPEC, topic="ord*")])
+PLAIN = [(b"k", b"v")]
+
+
+@pytest.fixture
+def cluster() -> LogCluster:
+    made = LogCluster()
+    for log in made.create("orders", 2):
+        log.append(PLAIN * 5)
+    return made
+
+
+@pytest.fixture
+def log(cluster: LogCluster) -> FakePartition:
+    return cluster.topics["orders"][0]
+
+
+@pytest.fixture
+def run(cluster: LogCluster, monkeypatch: pytest.MonkeyPatch, capfd: pytest.CaptureFixture[str]) -> Callable:
+    """Return a function that runs a tail, and returns its exit code, its number of matches and its gaps."""
+
+    async def nothing() -> None:
+        pass
+
+    async def target(_: object) -> object:
+        return cluster.target
+
+    brokers = SimpleNamespace(target=cluster.target, pool=cluster.pool, find_once=nothing, close=nothing)
+    monkeypatch.setattr(tail_runner, "create_broker_lookup", lambda _: brokers)
+    monkeypatch.setattr(tail_runner, "settle_masks", target)
+
+    async def read(spec: TailSpec, *options: str) -> tuple[int, int, list[str]]:
+        command = tail_runner.tail_topic if spec.query.is_plain else tail_runner.query_topic
+        context: click.Context = tail.make_context("tail", ["orders", *options])
+        with context:
+            code = await command(cluster.target, spec, as_json=True, key_form=TextForm.TEXT)
+        summary = json.loads(capfd.readouterr().err.splitlines()[-1])
+        return code, summary["matched"], [gap["kind"] for gap in summary["gaps"]]
+
+    return read
+
+
+def end_later(log: FakePartition, seconds: float) -> None:
+    asyncio.get_running_loop().call_later(seconds, lambda: log.end_transaction(commit=True))
+
+
+@EVERY_READ
+async def test_records_of_an_open_transaction_are_not_missing_and_not_awaited(run, log, spec):
+    log.begin_transaction()
+    end_later(log, 1)
+    assert await run(spec) == (0, 10, ["uncommitted"])
+
+
+@EVERY_READ
+@pytest.mark.parametrize(
+    ("open_for_s", "result"), [(WAIT_S - 2, (0, 12, [])), (WAIT_S + 2, (2, 10, ["open-transaction"]))]
+)
+async def test_plain_record_behind_an_open_transaction_is_awaited_until_the_timeout(
+    run, log, spec, open_for_s, result
+):
+    log.begin_transaction()
+    log.append(PLAIN)
+    end_later(log, open_for_s)
+    assert await run(spec) == result
+
+
+@pytest.mark.parametrize(
+    ("commits", "result"),
+    [
+        (True, (2, 10, ["open-transaction"])),
+        (False, (0, 10, ["uncommitted"])),
+        (None, (0, 10, ["uncommitted"])),
+    ],
+)
+async def test_another_transaction_is_missing_only_if_it_has_committed(run, log, commits, result):
+    log.begin_transaction()
+    log.append_other_transaction(commits=commits)
+    assert await run(SPEC) == result
+
+
+async def test_wait_ends_when_only_the_next_open_transaction_is_left(run, log):
+    log.begin_transaction()
+    log.append(PLAIN)
+    second = log.high_watermark
+    log.append_other_transaction(commits=None)
+
+    def commit_first() -> None:
+        log.end_transaction(commit=True)
+        log.open_from = second
+
+    asyncio.get_running_loop().call_later(2, commit_first)
+    assert await run(SPEC) == (0, 12, ["uncommitted"])
+
+
+async def test_incomplete_result_can_be_accepted(run, log):
+    log.begin_transaction()
+    log.append(PLAIN)
+    assert await run(SPEC, "--allow-incomplete") == (0, 10, ["open-transaction"])
+
+
+@EVERY_READ
+@pytest.mark.parametrize(("options", "code"), [((), 2), (("--allow-incomplete",), 0)])
+async def test_partition_without_a_leader_makes_the_result_incomplete(run, log, spec, options, code):
+    log.leader = -1
+    assert await run(spec, *options) == (code, 5, ["unavailable"])
+
+
+async def test_longer_timeout_outlasts_a_long_election(run, log):
+    log.leader = -1
+    asyncio.get_running_loop().call_later(25, setattr, log, "leader", 1)
+    assert await run(replace(SPEC, wait_s=30)) == (0, 10, [])
+
+
+@pytest.mark.parametrize("spec", [SPEC, COUNT])
+async def test_record_limit_is_no_failure_and_waits_for_no_transaction(run, log, spec):
+    log.begin_transaction()
+    log.append(PLAIN)
+    assert (await run(replace(spec, max_records=3)))[:2] == (0, 3)
+
+
+async def test_records_that_retention_removed_are_no_failure(run, log):
+    log.log_start = 2
+    assert await run(replace(SPEC, start=Offset(0))) == (0, 8, ["start-deleted"])
+
+
+async def test_values_that_the_filter_cannot_decode_make_the_result_incomplete(run, log):
+    log.append([(b"k", b"\0\0\0\0\7\x08paid")])
+    assert await run(replace(SPEC, filter=parse_filter(".status=paid", 0))) == (2, 0, ["undecoded"])
