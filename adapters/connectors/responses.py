@@ -17,7 +17,7 @@ from ktui.adapters.common.errors import (
     RequestError,
     UnknownOutcomeError,
 )
-from ktui.adapters.connectors.model import FAILED, SINK, Connector, ConnectorTask
+from ktui.adapters.connectors.model import FAILED, SINK, UNASSIGNED, Connector, ConnectorTask
 from ktui.adapters.connectors.secrets import mask_config, mask_secrets
 from ktui.adapters.connectors.topic_pattern import topic_pattern
 from ktui.adapters.http.errors import HttpError, Outcome
@@ -68,6 +68,11 @@ def parse_connector(
         config=config,
         connect=connect,
     )
+
+
+def unassigned_status(name: str) -> Mapping[str, Any]:
+    """Return the status response that stands in for a connector that has a config, but no status."""
+    return {"name": name, "connector": {"state": UNASSIGNED, "worker_id": ""}, "tasks": []}
 
 
 def missing_plugin_connector(name: str, message: str, connect: str) -> Connector:

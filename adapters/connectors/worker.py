@@ -9,7 +9,7 @@ import asyncio
 import json
 import re
 import time
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Container, Iterable, Mapping, Sequence
 from contextlib import suppress
 from functools import partial
 from typing import Any, Final, NamedTuple, TypeVar
@@ -41,6 +41,7 @@ from ktui.adapters.connectors.responses import (
     REBALANCING,
     missing_plugin_connector,
     parse_connector,
+    unassigned_status,
     worker_http_error,
 )
 from ktui.adapters.connectors.secrets import mask_config, mask_secrets
@@ -269,7 +270,7 @@ class ConnectWorker:
             raise RequestError(BAD_REQUEST, NOT_IN_PATH, text) from None
 
     def _fetch_all(self) -> tuple[Connector, ...]:
-        """Fetch all connectors in one request, or one by one if a missing plugin breaks the listing."""
+        """Fetch all connectors in two requests, or one by one if a missing plugin breaks the listing."""
         try:
             response = self._rest.request("GET", _LIST_PATH)
         except RequestError as error:
@@ -280,12 +281,18 @@ class ConnectWorker:
             raise ProtocolError(
                 f"{self.url} returns only connector names. Kafka Connect 2.3 or later is required."
             )
-        return self._parse_response(lambda: self._listing.read(response.values()))
+        # A connector that is being deleted can have a status without a config.
+        listed = self._parse_response(
+            lambda: self._listing.read(each for each in response.values() if each["info"] is not None)
+        )
+        # The expanded list omits the connectors that have no status.
+        return (*listed, *self._fetch_individually(known=response))
 
-    def _fetch_individually(self) -> tuple[Connector, ...]:
-        """Fetch the connectors one by one, because workers before 4.0 list none if any plugin is missing."""
+    def _fetch_individually(self, known: Container[str] = ()) -> tuple[Connector, ...]:
+        """Fetch the connectors that are not `known` one by one. Workers before 4.0 list none if a plugin is missing."""
         found = []
-        for name in self._parse_response(lambda: list(map(str, self._rest.request("GET", "/connectors")))):
+        names = self._parse_response(lambda: list(map(str, self._rest.request("GET", "/connectors"))))
+        for name in (name for name in names if name not in known):
             try:
                 found.append(self._fetch_connector(name))
             except RequestError as error:
@@ -296,17 +303,29 @@ class ConnectWorker:
     def _fetch_connector(self, name: str) -> Connector:
         """Fetch one connector, falling back to the full listing if its name is not accepted in a URL."""
         try:
-            info, status = self._get_resource(name), self._get_resource(name, "/status")
+            info = self._get_resource(name)
+            status = self._fetch_status(name)
         except RequestError as error:
             if NO_SUCH_CLASS in str(error):
                 return missing_plugin_connector(name, str(error), self.url)
             if error.name != NOT_IN_PATH:
                 raise
             listed = self._parse_response(lambda: self._rest.request("GET", _LIST_PATH).get(name))
-            if listed is None:
+            if listed is None and name not in self._rest.request("GET", "/connectors"):
                 raise
-            info, status = listed["info"], listed["status"]
+            info = listed["info"] if listed else {"config": {}}
+            status = listed["status"] if listed else unassigned_status(name)
         return self._parse_response(lambda: self._build_connector(info, status))
+
+    def _fetch_status(self, name: str) -> Any:
+        """Fetch the status of an existing connector. It has none until a worker starts it, or if that was lost."""
+        try:
+            return self._connector_request("GET", name, "/status")
+        except RequestError as error:
+            if error.code != NOT_FOUND:
+                raise
+        self._get_resource(name)  # The connector may have been deleted just now.
+        return unassigned_status(name)
 
     def _get_resource(self, name: str, part: str = "") -> Any:
         """GET a connector or one of its subresources. Raises RequestError with a clear message if it does not exist."""

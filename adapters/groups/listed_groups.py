@@ -17,7 +17,7 @@ from ktui.adapters.groups.jobs import JobKind
 from ktui.adapters.groups.model import GroupListing
 from ktui.frozen import frozen
 
-_UNLOADED: Final = "a coordinator is still loading or moving, so some groups are unknown"
+UNLOADED: Final = "a coordinator is still loading or moving, so some groups are unknown"
 
 
 @frozen
@@ -37,7 +37,7 @@ class ListedGroups:
     @property
     def uncovered(self) -> str | None:
         """The reason why some groups may have no coordinator that could list them, or None."""
-        return self.coverage.reason or (_UNLOADED if self.unloaded else None)
+        return self.coverage.reason or (UNLOADED if self.unloaded else None)
 
     @property
     def gaps(self) -> tuple[ReadFailure, ...]:

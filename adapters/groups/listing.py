@@ -22,7 +22,7 @@ from ktui.adapters.groups.model import GroupListing
 from ktui.adapters.groups.prefetch import GroupPrefetch
 
 T = TypeVar("T")
-_RELIST_INTERVAL_S: Final = 1.0
+RELIST_INTERVAL_S: Final = 1.0
 
 
 class GroupLister:
@@ -60,7 +60,7 @@ class GroupLister:
         with suppress(TimeoutError):
             async with asyncio.timeout_at(deadline):
                 while not listed.is_complete and _may_recover(listed):
-                    await asyncio.sleep(_RELIST_INTERVAL_S)
+                    await asyncio.sleep(RELIST_INTERVAL_S)
                     again = await self._list_current_coordinators()
                     listed = self._keep(again) if again is not None and again.is_complete else listed
         return listed.groups

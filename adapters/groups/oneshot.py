@@ -6,6 +6,7 @@ import asyncio
 import time
 from collections import defaultdict
 from collections.abc import Awaitable, Callable, Collection, Iterable, Mapping, Sequence
+from contextlib import suppress
 from typing import Final
 
 from ktui.adapters.client.client import LinkPool
@@ -27,8 +28,8 @@ from ktui.adapters.common.steps import run_steps_sync
 from ktui.adapters.groups.early_records import EarlyRecords
 from ktui.adapters.groups.history.commit_patterns import CommitPatternQueue, ReadCommitPatterns
 from ktui.adapters.groups.jobs import JobKind
-from ktui.adapters.groups.listed_groups import ListedGroups
-from ktui.adapters.groups.listing import GroupLister
+from ktui.adapters.groups.listed_groups import UNLOADED, ListedGroups
+from ktui.adapters.groups.listing import RELIST_INTERVAL_S, GroupLister
 from ktui.adapters.groups.log_offsets import (
     LeaderRanges,
     Parts,
@@ -79,6 +80,8 @@ class GroupReader(GroupLister):
         self._read_patterns = read_habits
         """Reads the commit log of groups that stall while they are observed."""
         self._pattern_queue = CommitPatternQueue()
+        self.unread: dict[str, ReadFailure] = {}
+        """The groups whose coordinator failed, moved or was loading at their last poll."""
         self._early_settings: tuple[frozenset[str], Awaitable[Mapping[str, TopicSettings]]] | None = None
 
     async def find(self, name: str) -> GroupListing:
@@ -112,6 +115,34 @@ class GroupReader(GroupLister):
             await self._read_first_unread(store, records)
         self._report_hidden_offsets(store.view.details.values())
         return store.view.details
+
+    async def details_patiently(
+        self, groups: Sequence[GroupListing], *, over_s: float | None = None
+    ) -> Mapping[str, GroupDetail]:
+        """Return the `details`, but wait up to the timeout for the new coordinators of `unread` groups."""
+        deadline = time.monotonic() + self._timeout_s + (over_s or 0)
+        details = dict(await self.details(groups, over_s=over_s))
+        while self.unread and time.monotonic() + RELIST_INTERVAL_S < deadline:
+            await asyncio.sleep(RELIST_INTERVAL_S)
+            listed = None
+            with suppress(TimeoutError):
+                async with asyncio.timeout(deadline - time.monotonic()):
+                    listed = await self._list_current_coordinators()
+            if listed and (found := [listed.groups[name] for name in self.unread if name in listed.groups]):
+                details |= await self.details(found, over_s=over_s)
+        return details
+
+    def _note_unread(self, groups: Iterable[GroupListing], reports: Mapping[str, GroupReport]) -> None:
+        """Bring `unread` up to date after a poll of these groups."""
+        for group in groups:
+            report, where = reports.get(group.name), broker_location(group.coordinator)
+            fault = None if report else self._faults.get((JobKind.GROUPS, where))
+            if report is not None and (report.has_moved or report.is_loading):
+                fault = ReadFailure(JobKind.GROUPS, where, UNLOADED, time.time(), kind=FailureKind.OTHER)
+            if fault is None or fault.is_denied or fault.is_unsupported:
+                self.unread.pop(group.name, None)
+            else:
+                self.unread[group.name] = fault
 
     async def _observe(self, groups: Sequence[GroupListing], store: GroupStore, over_s: float) -> None:
         """Poll the groups for this many seconds."""
@@ -188,6 +219,7 @@ class GroupReader(GroupLister):
         )
         by_coordinator, _ = await gather_pair(reads, self._load_prefetched_topics())
         reports = {name: report for found in by_coordinator for name, report in (found or {}).items()}
+        self._note_unread(groups, reports)
         if self._load_topics is not None:
             consumed = {
                 name for report in reports.values() for name in run_steps_sync(consumed_topics(report))

@@ -338,7 +338,10 @@ class LiveCluster(Generic[Maker]):
         return True
 
     def period_s(self) -> float:
-        """Return the interval between broker polls, in seconds."""
+        """Return the interval between broker polls or, while only ZooKeeper responds, between its reads."""
+        zookeeper = self.zookeeper_in_use
+        if zookeeper is not None and zookeeper.last_error() is None and self.poll.last_error() is not None:
+            return max(self.poll.period_s(), zookeeper.READ_INTERVAL_S)
         return self.poll.period_s()
 
     async def close(self) -> None:

@@ -67,6 +67,8 @@ CHECK_INTERVAL_S: Final = 0.05
 _STUCK_READ_S: Final = 3.0
 """A ZooKeeper-mode broker that takes longer to return topic configs is probably waiting for ZooKeeper."""
 _MIN_ISR_TIMEOUT_S: Final = 3.0
+_RESIGNATION_S: Final = 8.0
+"""A leader without a majority resigns after three seconds by default, and ktui needs a few more to confirm that."""
 _SHORT_COMMAND_S: Final = 60.0
 """A command that ends within this time gains nothing from a connection of its own to the controller."""
 TOPICS: Final = "topics"
@@ -234,6 +236,7 @@ class OpenCluster:
             snapshot = await self._with_cross_checks(await self._with_cut_off_brokers(snapshot))
             self._is_cross_checked = self.poll_state.scope.follows_changes  # The pollers then keep checking.
         refusing = await self._cluster.poll.kind.find_refusing_brokers()
+        snapshot = await self._with_lost_quorum(snapshot, refusing)
         dead = refusing if refusing and await self._is_metadata_frozen(snapshot) else frozenset()
         if not dead and not snapshot.is_metadata_frozen and await self._has_broker_left(snapshot, refusing):
             snapshot = await self._poll_again()  # Its partitions have new leaders by now.
@@ -252,6 +255,35 @@ class OpenCluster:
         return await self.with_min_isr(
             corrected, [topic.name for topic in corrected.topics if topic.health.unjudged]
         )
+
+    async def _with_lost_quorum(
+        self, snapshot: ClusterSnapshot, refusing: Collection[int]
+    ) -> ClusterSnapshot:
+        """If the combined nodes that refuse connections leave no majority, wait for the quorum's leader to resign."""
+        voters = () if snapshot.quorum is None or snapshot.has_no_controller else snapshot.quorum.voters
+        is_doomed = bool(voters) and 2 * sum(voter.id in refusing for voter in voters) >= len(voters)
+        if is_doomed and not self.poll_state.scope.follows_changes:
+            with suppress(TimeoutError):
+                async with network_timeout(min(_RESIGNATION_S, self.target.timeout_s), self.pool.network):
+                    while not self.newest().has_no_controller:
+                        await asyncio.sleep(GRACE_S)
+                        await self._cluster.poll.controller.poll_again()
+                return await self._poll_again()
+        return snapshot
+
+    async def with_migration(self, snapshot: ClusterSnapshot) -> ClusterSnapshot:
+        """Correct the mode if the last broker in ZooKeeper mode may be down. Only the controller then knows."""
+        endpoint = None if snapshot.controller is None else snapshot.controller.endpoint
+        may_migrate = snapshot.mode is Mode.KRAFT and (snapshot.metadata_version or "").startswith("3.")
+        lacks_broker = any(broker.state is not BrokerState.UP for broker in snapshot.brokers)
+        if (
+            endpoint
+            and may_migrate
+            and lacks_broker
+            and await self._cluster.poll.controller.is_migrating(endpoint)
+        ):
+            return replace(snapshot, mode=Mode.MIGRATING)
+        return snapshot
 
     async def check_ensemble(self, complete: asyncio.Future[ClusterSnapshot]) -> None:
         """Dial the discovered ZooKeeper ensemble while the snapshot is read. `with_reachability` adds the result."""

@@ -7,7 +7,9 @@ import socket
 import socketserver
 import sys
 import threading
+import time
 from collections.abc import Callable, Iterable, Mapping
+from contextlib import suppress
 from http import HTTPStatus
 from http.server import BaseHTTPRequestHandler
 from typing import Any, Final
@@ -24,6 +26,10 @@ PATH: Final = "/metrics"
 CLIENT_TIMEOUT_S: Final = 20.0
 """The time that a client may take to send its request, and to read each piece of the response."""
 MAX_CONNECTIONS: Final = 64
+_STALLED_S: Final = 1.0
+"""At the connection limit, a client that has made no progress for this long gives way to a new one."""
+_BACKLOG: Final = 1024
+_WRITE_BYTES: Final = 64 << 10
 _POLL_S: Final = 1.0
 """How often the idle server checks for `shutdown`. Requests wake it at once."""
 
@@ -39,7 +45,7 @@ class MetricsServer(socketserver.ThreadingTCPServer):
 
     allow_reuse_address = True
     daemon_threads = True
-    request_queue_size = MAX_CONNECTIONS
+    request_queue_size = _BACKLOG
 
     def __init__(self, address: Address, pages: PageProviders) -> None:
         self._is_dual_stack = not address.host and socket.has_dualstack_ipv6()
@@ -47,7 +53,9 @@ class MetricsServer(socketserver.ThreadingTCPServer):
         self.address = Address(host, address.port)
         self.address_family = socket.AF_INET6 if ":" in host else socket.AF_INET
         self.pages = pages
-        self._connection_slots = threading.BoundedSemaphore(MAX_CONNECTIONS)
+        self._progress_at: dict[socket.socket, float] = {}
+        """When each open connection was accepted, or last took a part of its response."""
+        self._slot_freed = threading.Condition()
         try:
             super().__init__((host, address.port), _MetricsHandler)
         except (OSError, TypeError) as error:
@@ -66,15 +74,32 @@ class MetricsServer(socketserver.ThreadingTCPServer):
         threading.Thread(target=self.serve_forever, args=(_POLL_S,), name="ktui-http", daemon=True).start()
 
     def verify_request(self, request: Any, client_address: Any) -> bool:
-        """Accept a connection only if the connection limit has not been reached."""
-        return self._connection_slots.acquire(blocking=False)
+        """Wait for a free connection slot. Stalled clients are disconnected, so that they cannot lock out others."""
+        with self._slot_freed:
+            while len(self._progress_at) >= MAX_CONNECTIONS:
+                slowest = min(self._progress_at, key=self._progress_at.__getitem__)
+                if (wait_s := self._progress_at[slowest] + _STALLED_S - time.monotonic()) > 0:
+                    self._slot_freed.wait(wait_s)
+                    continue
+                log.info("closing a stalled metrics connection, because %d are open", MAX_CONNECTIONS)
+                del self._progress_at[slowest]
+                with suppress(OSError):
+                    slowest.shutdown(socket.SHUT_RDWR)  # This ends its thread.
+            self._progress_at[request] = time.monotonic()
+        return True
 
-    def process_request_thread(self, request: Any, client_address: Any) -> None:
-        """Handle a request, then release its connection slot."""
-        try:
-            super().process_request_thread(request, client_address)
-        finally:
-            self._connection_slots.release()
+    def note_progress(self, request: socket.socket) -> None:
+        """Record that a client is still reading its response."""
+        with self._slot_freed:
+            if request in self._progress_at:
+                self._progress_at[request] = time.monotonic()
+
+    def shutdown_request(self, request: Any) -> None:
+        """Release a connection's slot, and close it."""
+        with self._slot_freed:
+            self._progress_at.pop(request, None)
+            self._slot_freed.notify()
+        super().shutdown_request(request)
 
     def handle_error(self, request: Any, client_address: Any) -> None:
         """Log an error from a request, unless it is a socket error."""
@@ -119,8 +144,10 @@ class _MetricsHandler(BaseHTTPRequestHandler):
             parts, size = [body], len(body)
         self.send_header("Content-Length", str(size))
         self.end_headers()
-        if self.command != "HEAD":
-            self.wfile.writelines(parts)
+        for part in () if self.command == "HEAD" else parts:
+            for start in range(0, len(part), _WRITE_BYTES):
+                self.server.note_progress(self.request)
+                self.wfile.write(part[start : start + _WRITE_BYTES])
 
     def version_string(self) -> str:
         return "ktui"

@@ -18,6 +18,7 @@ from typing import TYPE_CHECKING, Final
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.timeouts import network_timeout
 from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.requests.api_versions import api_versions
 from ktui.adapters.client.requests.describe_cluster import read_controller_cluster_id
 from ktui.adapters.client.requests.describe_quorum import QuorumResponse, describe_quorum
 from ktui.adapters.client.requests.metadata.decoder import MetadataDecoder, run_steps
@@ -26,7 +27,7 @@ from ktui.adapters.cluster.compatible import NO_MODE_REPORTED
 from ktui.adapters.cluster.events import ClusterEvent, ClusterIdentified, ControllerChanged, QuorumObserved
 from ktui.adapters.cluster.model import Controller, Mode
 from ktui.adapters.cluster.problems.quorum_replicas import has_lost_majority
-from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.addresses import Address, parse_addresses
 from ktui.adapters.common.errors import (
     AdapterError,
     AuthorizationError,
@@ -255,6 +256,15 @@ class ControllerPoller(Poller):
                 del self.foreign[address]
                 self.state.clear_fault("controllers", str(address))
             self._check_at[address] = now + RECHECK_PERIOD_S if address in self.foreign else inf
+
+    async def is_migrating(self, endpoint: str) -> bool:
+        """Return whether the controller at this host:port says that the migration is not finalized."""
+        try:
+            (address,) = parse_addresses(endpoint, "the controller's address")
+            link = self.state.controllers.link(address, Lane.READ, timeout_s=DIRECT_TIMEOUT_S, is_urgent=True)
+            return (await api_versions(link)).is_migrating
+        except AdapterError:
+            return False
 
     async def _fetch_cluster_id(self, address: Address) -> str | None:
         """Return the cluster ID of the controller at `address`, or None if the request fails."""

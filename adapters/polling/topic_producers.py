@@ -9,12 +9,14 @@ from __future__ import annotations
 import time
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import field
+from typing import Final
 
 from ktui.adapters.client.client import KafkaClient, LinkPool, known_values
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.leaders import LeaderMap, leader_text
 from ktui.adapters.client.requests.describe_producers import ActiveProducer
 from ktui.adapters.client.requests.transactions import Transaction
+from ktui.adapters.client.retries import RetryPolicy
 from ktui.adapters.cluster.model import ReadFailure
 from ktui.adapters.cluster.partitions import NO_LEADER
 from ktui.adapters.cluster.topics import Topic
@@ -33,6 +35,8 @@ from ktui.adapters.transactions.verdict import (
     TransactionVerdict,
 )
 from ktui.frozen import frozen
+
+_PRODUCERS: Final = "producers"
 
 
 @frozen
@@ -86,17 +90,31 @@ class TopicProducers:
     producers: tuple[TopicProducer, ...] = ()
     faults: tuple[ReadFailure, ...] = field(default=())
 
+    @property
+    def gaps(self) -> tuple[ReadFailure, ...]:
+        """The faults that may have left producers out. The others leave only their transactions unknown."""
+        return tuple(fault for fault in self.faults if fault.what == _PRODUCERS)
+
 
 async def fetch_topic_producers(
-    pool: LinkPool, topic: Topic, brokers: Collection[int], *, timeout_s: float
+    pool: LinkPool,
+    topic: Topic,
+    brokers: Collection[int],
+    *,
+    timeout_s: float,
+    waits_for_leaders: bool = False,
 ) -> TopicProducers:
     """Fetch a topic's active producers, and diagnose their open transactions.
 
-    `brokers` lists all brokers that may coordinate transactions. Raises AdapterError if every leader fails.
+    `brokers` lists all brokers that may coordinate transactions. Offline partitions are skipped, unless
+    `waits_for_leaders` is set. Raises AdapterError if every leader fails.
     """
     client, leaders = KafkaClient(pool, timeout_s=timeout_s), LeaderMap([topic])
+    everywhere = [(topic.name, index) for index in range(topic.partition_count)]
+    partitions = everywhere if waits_for_leaders else leaders.online(topic.name)
+    retry = RetryPolicy(timeout_s, waits_for_leader=True) if waits_for_leaders else None
     results = await client.on_leaders(
-        ApiKey.DESCRIBE_PRODUCERS, leaders.online(topic.name), describe_leader_producers, leaders
+        ApiKey.DESCRIBE_PRODUCERS, partitions, describe_leader_producers, leaders, retry=retry
     )
     known, errors = known_values(results), leaders.first_errors(results)
     if errors and not known:
@@ -116,7 +134,7 @@ async def fetch_topic_producers(
     }
     faults = (
         ReadFailure.from_error(fault_name, leader_text(topic.name, broker), error, time.time())
-        for fault_name, by_broker in (("producers", errors), ("transactional IDs", failed))
+        for fault_name, by_broker in ((_PRODUCERS, errors), ("transactional IDs", failed))
         for broker, error in by_broker.items()
     )
     reasons = dict.fromkeys(

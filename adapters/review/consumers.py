@@ -21,6 +21,7 @@ from ktui.adapters.common.formats import and_more
 from ktui.adapters.common.steps import Steps, run_steps, step_chunks
 from ktui.adapters.groups.history.recent import covers_recent_commits, read_recent_log, recent_commit_age
 from ktui.adapters.groups.jobs import JobKind
+from ktui.adapters.groups.listed_groups import UNLOADED
 from ktui.adapters.groups.listing import GroupLister
 from ktui.adapters.groups.model import EMPTY_STATES, REBALANCING_STATES, GroupDescription, GroupListing
 from ktui.adapters.groups.reading import GROUPS_PER_REQUEST, GroupReport, batches, read_groups
@@ -50,7 +51,7 @@ class GroupSurvey(GroupLister):
 
     async def run(self) -> None:
         """List and read all groups, and record a fault for each reason why some may be missing."""
-        listed, _ = await asyncio.gather(self.list_all(), self._check_visibility())
+        listed, _ = await asyncio.gather(self.list_patiently(), self._check_visibility())
         by_coordinator: dict[int, list[GroupListing]] = {}
         for group in listed.values():
             by_coordinator.setdefault(group.coordinator, []).append(group)
@@ -59,6 +60,9 @@ class GroupSurvey(GroupLister):
                 self._try_request(JobKind.GROUPS, broker, self._read_coordinator(broker, groups))
                 for broker, groups in by_coordinator.items()
             )
+        )
+        self.gaps += tuple(
+            fault for fault in self.faults if fault.what == JobKind.GROUPS and fault.kind is not None
         )
         if self._unreadable:
             name, reason = min(self._unreadable.items())
@@ -82,6 +86,8 @@ class GroupSurvey(GroupLister):
                 for name, report in (await read_groups(link, batch, with_members=with_members)).items():
                     if report.offsets is None or (with_members and report.seen is None):
                         self._unreadable[name] = report.reason or "the coordinator omitted the group"
+                    if report.is_loading or report.has_moved:
+                        self._add_fault(OFFSETS_TOPIC, UNLOADED, FailureKind.OTHER)
                     self._add_group(name, report)
 
     def _add_group(self, name: str, report: GroupReport) -> None:

@@ -11,6 +11,7 @@ from ktui.adapters.cluster.model import DiskSizes
 from ktui.adapters.cluster.partitions import Column, column
 from ktui.adapters.cluster.replica_sets import lookup_replicas
 from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.common.errors import AdapterError, FailureKind
 from ktui.adapters.placement.model import BrokerLayout
 from ktui.adapters.review.log_config import LogConfig
 from ktui.adapters.review.model import HOUR_MS, FindingKind, Footprint
@@ -69,6 +70,8 @@ class TopicFacts:
     """The reason why some offsets could not be read. No rule applies then."""
     config: LogConfig | None = None
     config_error: str | None = None
+    failure: AdapterError | None = None
+    """The first failed read of offsets or configs that is neither denied nor unsupported."""
     ends: dict[int, int] = field(default_factory=dict)
     """The end offsets. A partition that was never written is absent."""
     starts: dict[int, int] = field(default_factory=dict)
@@ -96,6 +99,11 @@ class TopicFacts:
     """Whether a search that found nothing may have missed records after deleted or compacted ones."""
     others: TopicUsers = field(default_factory=TopicUsers)
     """The users that need no group: MirrorMaker and connectors."""
+
+    def note_failure(self, error: AdapterError) -> None:
+        """Record a failed read, unless it would fail on a healthy cluster too."""
+        if self.failure is None and error.kind not in (FailureKind.DENIED, FailureKind.UNSUPPORTED):
+            self.failure = error
 
     @property
     def name(self) -> str:

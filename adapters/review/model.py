@@ -238,6 +238,8 @@ class TopicReview:
     """The topics that could not be checked, or not completely."""
     faults: tuple[ReadFailure, ...]
     end_offsets: Mapping[str, EndOffsets]
+    gaps: tuple[ReadFailure, ...] = ()
+    """The failures that may have left findings out, apart from reads that are denied or unsupported."""
 
     @property
     def is_complete(self) -> bool:

@@ -225,6 +225,7 @@ class OffsetReader:
         """Record a topic's first error."""
         facts = self._topics[name]
         facts.error = facts.error or str(error)
+        facts.note_failure(error)
         # A broker that merely lags behind the metadata returns the same code, but as a retriable error.
         if isinstance(error, RequestError) and error.code in NO_SUCH_TOPIC and not error.is_retriable:
             self.deleted.add(name)

@@ -19,6 +19,7 @@ from ktui.adapters.cluster.model import (
     broker_location,
 )
 from ktui.adapters.common.errors import FailureKind
+from ktui.adapters.common.formats import and_more
 from ktui.adapters.common.steps import Steps, StepTimer, run_steps, step_chunks
 from ktui.adapters.common.topic_patterns import matches
 from ktui.adapters.placement.preconditions import polled_brokers
@@ -79,6 +80,7 @@ class TopicReviewer:
         self._progress = progress
         self._brokers = [broker.id for broker in snapshot.brokers if broker.state is not BrokerState.MISSING]
         self._faults = [fault for fault in snapshot.faults if (fault.what, fault.where) == NO_TOPICS_RETURNED]
+        self._gaps: list[ReadFailure] = []
         self._topics: dict[str, TopicFacts] = {}
 
     async def run(self, earlier: TopicReview | None = None) -> TopicReview:
@@ -105,7 +107,13 @@ class TopicReviewer:
         findings = await with_skew_causes(self._pool, self._snapshot.topics, known, target=self._config)
         unknown = tuple(finding for finding in results if finding.kind is FindingKind.UNKNOWN)
         faults = tuple(self._faults)
-        return TopicReview(cluster.now_ms, self._idle_ms, len(topics), findings, unknown, faults, end_offsets)
+        gaps = (
+            *(gap for gap in self._gaps if not (gap.is_denied or gap.is_unsupported)),
+            *_topic_gaps(topics),
+        )
+        return TopicReview(
+            cluster.now_ms, self._idle_ms, len(topics), findings, unknown, faults, end_offsets, gaps
+        )
 
     def _is_selected(self, name: str) -> bool:
         return not self._patterns or any(matches(pattern, name) for pattern in self._patterns)
@@ -149,6 +157,8 @@ class TopicReviewer:
             if broker.state is BrokerState.MISSING
         ]
         self._faults += (*groups.faults, *hidden, *size_faults, *down, *metrics_faults)
+        with_replicas = (fault for fault in down if fault.broker in self._snapshot.shares)
+        self._gaps += (*groups.gaps, *hidden, *size_faults, *with_replicas, *metrics_faults)
         gap = next((f"{fault.where}: {fault.reason}" for fault in groups.faults), None)
         snapshot = replace(self._snapshot, sizes=sizes)
         may_have_elr = snapshot.mode is Mode.KRAFT and not (snapshot.metadata_version or "").startswith("3.")
@@ -185,6 +195,15 @@ class TopicReviewer:
 
     def _show_step(self, number: int, text: str) -> None:
         self._progress(f"step {number} of {_STEPS}: {text}")
+
+
+def _topic_gaps(topics: Iterable[TopicFacts]) -> Iterator[ReadFailure]:
+    """Yield one failure for all topics whose offsets or configs could not be read, since there may be thousands."""
+    if failed := [(facts.name, facts.failure) for facts in topics if facts.failure is not None]:
+        name, error = failed[0]
+        yield ReadFailure.from_error(
+            "offsets or configs", name + and_more(len(failed) - 1), error, time.time()
+        )
 
 
 def judge_topics(topics: Iterable[TopicFacts], cluster: ClusterFacts) -> Steps[list[Finding]]:

@@ -89,10 +89,14 @@ async def read_configs(
             # While ZooKeeper is down, each further request would block another thread of the broker.
             for facts in topics[done:]:
                 facts.config_error = str(error)
+                facts.note_failure(error)
             return
         for facts in batch:
             result = results.get(facts.name)
-            if result is None or isinstance(result, AdapterError):
-                facts.config_error = _INCOMPLETE_CONFIGS if result is None else str(result)
+            if result is None:
+                facts.config_error = _INCOMPLETE_CONFIGS
+            elif isinstance(result, AdapterError):
+                facts.config_error = str(result)
+                facts.note_failure(result)
             else:
                 facts.config = result

@@ -115,11 +115,15 @@ class GroupScan:
     def gaps(self) -> Iterator[Gap]:
         """Yield the reasons why the topics may have more groups."""
         for broker, error in sorted(self.errors.items())[:1]:
-            yield Gap(Check.GROUPS, f"broker {broker}: {error}", error.kind is FailureKind.UNSUPPORTED)
+            is_unsupported = error.kind is FailureKind.UNSUPPORTED
+            is_failure = (
+                not is_unsupported and self._directory is not None and not self._directory.result.is_complete
+            )
+            yield Gap(Check.GROUPS, f"broker {broker}: {error}", is_unsupported, is_failure)
+        if self.uncovered is not None:
+            yield Gap(Check.GROUPS, self.uncovered, is_failure=True)
         if self.omission is not None:
             yield Gap(Check.GROUPS, self.omission)
-        if self.uncovered is not None:
-            yield Gap(Check.GROUPS, self.uncovered)
 
     async def _scan_broker(self, link: Link, broker: int, groups: Sequence[GroupListing]) -> None:
         self.listings |= {group.name: group for group in groups}

@@ -94,6 +94,8 @@ class Gap:
     reason: str
     is_permanent: bool = False
     """Whether the gap follows from the setup, and so applies to every topic every time. Plans omit such gaps."""
+    is_failure: bool = field(default=False, compare=False)
+    """Whether a coordinator has failed or is loading, as opposed to a limit of the search or a missing permission."""
 
 
 @frozen

@@ -45,5 +45,6 @@ async def find_topic_users(
             [],
             f"too many brokers for a quick check; use {suggest('group', 'list', '--lag')}",
         )
-    await search.run(brokers, within_s=_TIMEOUT_SHARE * target.timeout_s)
+    groups_s = target.timeout_s if all_names is None else None  # A command's exit code depends on the groups.
+    await search.run(brokers, within_s=_TIMEOUT_SHARE * target.timeout_s, groups_s=groups_s)
     return {name: search.result(name) for name in counts}

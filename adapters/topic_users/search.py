@@ -65,8 +65,8 @@ class UserSearch:
             _MAX_QUICK_GROUPS if sources.is_quick else None,
         )
 
-    async def run(self, brokers: Sequence[int], *, within_s: float) -> None:
-        """Run each check for up to `within_s`. Failures become gaps."""
+    async def run(self, brokers: Sequence[int], *, within_s: float, groups_s: float | None = None) -> None:
+        """Run each check for up to `within_s`, or that of the groups for `groups_s`. Failures become gaps."""
         checks: dict[Check, Callable[[], Awaitable[None]]] = {
             Check.GROUPS: partial(self._check_groups, brokers),
             Check.MIRROR_MAKER: self._check_mirrors,
@@ -77,7 +77,7 @@ class UserSearch:
         async def attempt(check: Check) -> None:
             with suppress(TimeoutError):
                 try:
-                    async with network_timeout(within_s):
+                    async with network_timeout(groups_s if groups_s and check is Check.GROUPS else within_s):
                         await checks[check]()
                 except AdapterError as error:
                     self._gaps.append(Gap(check, str(error)))

@@ -30,7 +30,7 @@ from ktui.adapters.zookeeper.connection.zk_config import NO_ZK_CONFIG, ZkConfig
 from ktui.adapters.zookeeper.decode import CONTROLLER, DELETE_TOPICS, MIGRATION, parse_controller
 from ktui.adapters.zookeeper.ensemble_health import count_voters
 from ktui.adapters.zookeeper.feature_branch import FeatureBranch
-from ktui.adapters.zookeeper.members_follower import MembersFollower
+from ktui.adapters.zookeeper.members_follower import FULL_READ_INTERVAL_S, MembersFollower
 from ktui.adapters.zookeeper.reporter import SourceReporter, zookeeper_stamp
 from ktui.adapters.zookeeper.topics.topics_follower import TopicsFollower
 
@@ -84,6 +84,9 @@ class ZooKeeperSource:
     """
 
     name = SourceName.ZOOKEEPER
+
+    READ_INTERVAL_S: Final = FULL_READ_INTERVAL_S
+    """The longest time between two reads. Watches report the changes in between."""
 
     def __init__(
         self,

@@ -58,7 +58,7 @@ def test_address_override_suggested_by_ktui_works_around_a_wrong_advertised_port
     assert done.returncode == 0, done.stdout + done.stderr
 
 
-@pytest.mark.parametrize("command", ["status --strict", "doctor", "group why app"])
+@pytest.mark.parametrize("command", ["status", "doctor", "group why app"])
 def test_commands_fail_with_an_explanation_if_there_are_too_few_brokers_for_the_offsets_topic(
     node: SingleNode, command: str
 ) -> None:

@@ -118,7 +118,7 @@ def test_commands_that_read_records_report_throttling_if_a_batch_exceeds_the_con
     ):
         ran = real.ktui(*words)
         output = " ".join((ran.stdout + ran.stderr).split())
-        assert ran.returncode in (0, 1), output
+        assert ran.returncode in ((0, 1) if size == 100 else (0, 1, 2)), output
         assert "Traceback" not in output
         assert "unexpected" not in output
         assert (success if size == 100 else "over its quota") in output, output

@@ -311,8 +311,15 @@ def test_topic_review_is_incomplete_if_a_partition_is_on_a_dead_broker(kafka: Cl
     client.create("on-broker-2", assignment=[[1], [2]])
     assert findings(kafka.review("on-broker-2"), "on-broker-2").keys() == {"never-written"}
     kafka.real.cluster.inject_fault(FaultAction.KILL, "broker-2")
-    at_once = kafka.review("on-broker-2")
-    later = kafka.wait_for("on-broker-2", lambda review: "has no leader" in json.dumps(review["unknown"]))
+    at_once = kafka.review("on-broker-2", "--allow-incomplete")
+
+    def is_offline() -> bool:
+        return "has no leader" in json.dumps(kafka.review("on-broker-2", "--allow-incomplete")["unknown"])
+
+    wait_until(is_offline, SERVER_PATIENCE_S, "the partition is offline")
+    ran = kafka.real.ktui("topic", "review", "--json", "on-broker-2")
+    later = json.loads(ran.stdout)
+    assert ran.returncode == 2
     for review in (at_once, later):
         assert (review["complete"], review["findings"]) == (False, [])
         assert [topic["topic"] for topic in review["unknown"]] == ["on-broker-2"]

@@ -53,7 +53,7 @@ SHARDS: Final = {
     ),
     # Every kind of problem, and several clusters at once.
     "problems": integration(
-        "all_clusters false_healthy full_disk connector_problems cluster_problems* start_order"
+        "all_clusters complete_results false_healthy full_disk connector_problems cluster_problems* start_order"
         " unclean_election problems_screen"
     ),
     # `safe-to-stop`, rolling restarts and a ZooKeeper outage.

@@ -15,7 +15,7 @@ EXAMPLES: Final[Mapping[str, tuple[str, ...]]] = {
     "status": (
         "ktui status -b broker1:9092",
         "# Include consumer groups, and fail on any critical problem",
-        "ktui status --groups --strict -p prod",
+        "ktui status --groups -p prod",
         "# Check every cluster in config.toml",
         "ktui status --all-profiles",
     ),

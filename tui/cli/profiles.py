@@ -6,8 +6,7 @@ from typing import TYPE_CHECKING, Any, Final
 
 import click
 
-from ktui.tui.cli.csv_output import csv_option, print_csv
-from ktui.tui.cli.exits import print_error
+from ktui.tui.cli.csv_output import csv_option
 from ktui.tui.cli.help_pages import CommandGroup
 
 if TYPE_CHECKING:
@@ -33,21 +32,28 @@ def list_profiles(*, as_json: bool, as_csv: bool) -> None:
     Connects to nothing, and reads no secrets. To check the clusters, run 'ktui status --all-profiles'. To select a
     profile, use -p NAME or set KTUI_PROFILE.
     """
-    from ktui.tui.cli.printing import print_json, print_lines
-    from ktui.tui.cli.text_table import table_lines
+    from ktui.tui.cli.reports.printer import print_report
+    from ktui.tui.cli.reports.report import ROWS, Column, Report
     from ktui.tui.profiles.config import read_config
+    from ktui.tui.text.sanitise import safe
 
     config = read_config()
     selected = (click.get_current_context().find_root().obj or {}).get("profile")
-    documents = [_document(each, selected) for each in config.profiles.values()]
-    if as_json:
-        print_json({"file": config.file, "profiles": documents})
-    elif as_csv:
-        print_csv(_CSV_COLUMNS, documents)
-    elif documents:
-        print_lines(table_lines(("NAME", "ENVIRONMENT", "CHANGES", "ADDRESS"), [*map(_row, documents)]))
-    else:
-        print_error(f"No profiles found in {config.file}. To save one, run ktui and connect to a cluster.")
+    report: Report[dict[str, Any]] = Report(
+        rows=[_document(each, selected) for each in config.profiles.values()],
+        gaps=(),
+        document=dict,
+        envelope=lambda: {"file": config.file, "profiles": ROWS},
+        csv_columns=_CSV_COLUMNS,
+        columns=(
+            Column("NAME", "name", lambda row: safe(row["name"])),
+            Column("ENVIRONMENT", "environment", lambda row: safe(row["environment"] or "-")),
+            Column("CHANGES", "changes", lambda row: row["changes"]),
+            Column("ADDRESS", "bootstrap_servers", lambda row: safe(_address(row))),
+        ),
+        if_empty=f"No profiles found in {config.file}. To save one, run ktui and connect to a cluster.",
+    )
+    print_report(report, as_json=as_json, as_csv=as_csv)
 
 
 def _document(profile: Profile, selected: str | None) -> dict[str, Any]:
@@ -70,11 +76,8 @@ def _document(profile: Profile, selected: str | None) -> dict[str, Any]:
     }
 
 
-def _row(document: dict[str, Any]) -> list[str]:
-    from ktui.tui.text.sanitise import safe
-
+def _address(document: dict[str, Any]) -> str:
     addresses = document["bootstrap_servers"] or document["bootstrap_controllers"]
     address = ",".join(addresses) or f"ZooKeeper {document['zookeeper']}"
     notes = ", ".join(name for name in ("tunnel", "default") if document[name])
-    cells = (document["name"], document["environment"] or "-", document["changes"])
-    return [*map(safe, cells), safe(f"{address} ({notes})" if notes else address)]
+    return f"{address} ({notes})" if notes else address

@@ -150,7 +150,7 @@ class ConnectionSupply:
             raise error.with_traceback(None) from None
         if timeout_s <= 0:
             error = self._back_off.error
-            if error is not None and (error.kind.is_authentication or error.is_silent):
+            if error is not None and (error.kind.is_authentication or error.is_silent or error.is_refused):
                 # The caller spent its time waiting for that attempt, whose error names the step.
                 raise error.with_traceback(None) from None
             raise NoResponseError(f"{self._address}: timed out before a connection could be opened")

@@ -211,6 +211,7 @@ class GroupInspection:
             state, group.coordinator, read_groups(link, [group], state.snapshot.topics)
         )
         report = None if reports is None else reports.get(group.name)
+        state.is_awaited |= report is not None and report.is_loading
         if report is None or report.has_moved:
             self._listed = None
             state.is_awaited |= report is not None  # The next poll queries the new coordinator.

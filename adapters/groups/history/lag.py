@@ -89,6 +89,8 @@ class GroupHistory:
     """The reasons why the lag of some partitions is unknown."""
     doubts: tuple[str, ...] = ()
     """The reasons why an empty `behind` does not prove that the group keeps up."""
+    failures: tuple[str, ...] = ()
+    """The `errors` that are not due to a missing permission."""
 
 
 async def read_history(
@@ -124,7 +126,9 @@ async def compute_history(
             f"only {seconds}s of history is available, and at least {grace_ms // 1000}s is required"
         )
     errors = (*lags.ends.errors, *_hidden_topic_errors(past, topics))
-    return GroupHistory(past, since_ms, (*points[:-1], newest), periods, errors, tuple(doubts))
+    return GroupHistory(
+        past, since_ms, (*points[:-1], newest), periods, errors, tuple(doubts), tuple(lags.ends.errors)
+    )
 
 
 def _without_commit(past: GroupLog, topics: TopicMap) -> list[TopicPartition]:

@@ -76,7 +76,9 @@ async def read_log_with(
         return await reader.result(topics)
     except AdapterError as error:
         is_denied = isinstance(error, AuthorizationError)
-        return GroupLog(group, read_at=_now_ms(), reason=str(error), is_denied=is_denied)
+        return GroupLog(
+            group, read_at=_now_ms(), reason=str(error), is_denied=is_denied, has_failed=error.is_retriable
+        )
 
 
 class _LogLocation(NamedTuple):
@@ -111,6 +113,7 @@ class _BackwardReader:
         self._bytes = 0
         self._reason: str | None = None
         self._damage: str | None = None
+        self._has_timed_out = False
 
     async def run(self, since_ms: float) -> None:
         """Read backwards until the start of the log, the time `since_ms` or a limit is reached."""
@@ -128,9 +131,11 @@ class _BackwardReader:
                     chunks = await self._fetch_range(first, end, wanted)
             except TimeoutError:
                 self._reason = f"only part of the log was read within the {self._limits.most_s:g}s time limit"
+                self._has_timed_out = True
                 return
             except ThrottledError as error:
                 self._reason = str(error)
+                self._has_timed_out = True
                 return
             if chunks is None:
                 continue
@@ -193,6 +198,7 @@ class _BackwardReader:
             reason=self._damage or self._reason,
             partition=self._location.partition,
             read_bytes=self._bytes,
+            has_failed=self._has_timed_out or self._damage is not None,
         )
 
 

@@ -47,3 +47,5 @@ class GroupLog:
     """The total number of bytes fetched."""
     is_denied: bool = False
     """Whether this principal may not read the log."""
+    has_failed: bool = False
+    """Whether `reason` is a timeout, damage or another fault, as opposed to a size limit or a missing permission."""

@@ -102,6 +102,8 @@ class KeyStats:
     """
     unread: Mapping[int, str] = field(default_factory=dict)
     """The reason for each partition that could not be read, or only in part."""
+    failed: tuple[int, ...] = ()
+    """The unread partitions that failed or timed out, as opposed to those that the sample leaves out by design."""
     stopped_by: SampleLimit | None = None
     keys: tuple[KeyShare, ...] = ()
     """The most frequent keys, in descending order. The empty key is a key, and the null key is not."""

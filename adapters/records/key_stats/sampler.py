@@ -189,6 +189,10 @@ class _Sample:
             | dict.fromkeys(held_back, "an open transaction holds back the records")
             | {index: str(error) for index, error in {**window.errors, **self.errors}.items()}
         )
+        errors = {**window.errors, **self.errors}
+        failed = {index for index, error in errors.items() if not isinstance(error, OffsetOutOfRangeError)}
+        if self._stopped_by is SampleLimit.TIME:
+            failed |= planned - self.tally.partitions.keys()
         return KeyStats(
             self._reader.topic.name,
             len(self._reader.partitions),
@@ -198,6 +202,7 @@ class _Sample:
             skipped_partitions=sum(map(bool, window.readable.values())) - len(planned),
             coverage=self.tally.represented / window.total if window.total and not window.errors else None,
             unread=dict(sorted(unread.items())),
+            failed=tuple(sorted(failed)),
             stopped_by=self._stopped_by,
             largest_batch_bytes=self._reader.largest_batch or None,
         )

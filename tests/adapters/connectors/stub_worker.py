@@ -48,6 +48,8 @@ class StubWorker:
         self.takes_effect = True
         self.without_class: set[str] = set()
         """Connectors whose plugin is missing. Workers before Kafka 4 omit them."""
+        self.without_status: set[str] = set()
+        """Connectors that no worker has started yet. The expanded list omits them."""
         self.restarts_alone = False
         """Whether a restart excludes the connector's tasks, as before Kafka 3.0."""
         self.unanswered: set[str] = set()
@@ -167,9 +169,11 @@ class StubWorker:
             self.connectors[sent["name"]]["info"]["config"] = sent["config"]
             return 201, {}
         if path == "/connectors":
-            return 200, self.connectors
+            return 200, {
+                name: each for name, each in self.connectors.items() if name not in self.without_status
+            }
         _, _, name, *action = path.split("/")
-        if name not in self.connectors:
+        if name not in self.connectors or (action == ["status"] and name in self.without_status):
             return 404, {"error_code": 404, "message": f"Connector {name} not found"}
         what = action[0] if action else ""
         if method == "GET":

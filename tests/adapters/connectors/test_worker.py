@@ -55,7 +55,7 @@ async def test_a_connector_is_listed_with_its_tasks_and_failure_cause(stub: Stub
     assert await client(stub.url).connector("orders-to-s3") == found
 
 
-async def test_listing_connectors_takes_one_request_plus_one_per_new_connector_class(
+async def test_listing_connectors_takes_two_requests_plus_one_per_new_connector_class(
     stub: StubWorker,
 ) -> None:
     for number in range(20):
@@ -64,7 +64,8 @@ async def test_listing_connectors_takes_one_request_plus_one_per_new_connector_c
     for _ in range(2):
         assert len(await worker.connectors()) == 21
     everything = "GET /connectors?expand=status&expand=info"
-    assert stub.received == [everything, f"GET /connector-plugins/{KIND}/config", everything]
+    names = "GET /connectors"
+    assert stub.received == [everything, f"GET /connector-plugins/{KIND}/config", names, everything, names]
 
 
 async def test_connectors_are_sorted_with_the_least_healthy_first(stub: StubWorker) -> None:
@@ -219,7 +220,7 @@ async def test_listing_healthy_connectors_does_not_request_their_plugin_definiti
         worker = client(stub.url)
         (first,), (second,) = [await worker.connectors() for _ in range(2)]
         assert first is second
-        assert stub.received == ["GET /connectors?expand=status&expand=info"] * 2
+        assert stub.received == ["GET /connectors?expand=status&expand=info", "GET /connectors"] * 2
         assert set(map(str, first.config.values())) == {"***"}
         stub.put("a", "PAUSED")
         assert (await worker.connectors())[0].tasks[0].state == "PAUSED"
@@ -272,3 +273,23 @@ async def test_unrelated_http_400_is_not_blamed_on_a_slash_in_the_connector_name
     stub.refuses["DELETE /connectors/team/orders/offsets"] = (400, {"message": message})
     with pytest.raises(RequestError, match=expected):
         await client(stub.url).send("DELETE", "team/orders", "/offsets")
+
+
+async def test_a_connector_without_a_status_is_unassigned(stub: StubWorker) -> None:
+    stub.put("new")
+    stub.without_status.add("new")
+    worker = client(stub.url)
+    _, listed = await worker.connectors()
+    assert (listed.name, listed.state, listed.kind, listed.topics) == (
+        "new",
+        "UNASSIGNED",
+        "sink",
+        ("orders",),
+    )
+    assert await worker.connector("new") == listed
+
+
+async def test_a_connector_that_is_being_deleted_is_not_listed(stub: StubWorker) -> None:
+    stub.put("old")
+    stub.connectors["old"]["info"] = None
+    assert [each.name for each in await client(stub.url).connectors()] == ["orders-to-s3"]

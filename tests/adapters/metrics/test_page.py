@@ -11,7 +11,7 @@ import random
 import socket
 import zlib
 from collections.abc import Iterator, Mapping
-from contextlib import closing, suppress
+from contextlib import ExitStack, closing, suppress
 from dataclasses import replace
 from types import SimpleNamespace
 from typing import Any
@@ -195,6 +195,15 @@ def test_metrics_are_served_even_while_another_client_holds_an_idle_connection(p
             404,
             b"ktui watch serves:\n/metrics\n/metrics/prod%20eu\n/metrics/test\n",
         )
+
+
+def test_stalled_clients_give_way_to_a_scrape(port: int, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("ktui.adapters.metrics.server.MAX_CONNECTIONS", 2)
+    monkeypatch.setattr("ktui.adapters.metrics.server._STALLED_S", 0.05)
+    with ExitStack() as stack:
+        first, *_ = [stack.enter_context(socket.create_connection((HOST, port))) for _ in range(3)]
+        assert get(port, "/metrics")[0] == 200
+        assert first.recv(1) == b""
 
 
 def test_gzip_scrape_is_served_from_a_precompressed_page(port: int, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -82,7 +82,7 @@ def group(state: str, assigned: Mapping[str, tuple[int, ...]] | None) -> GroupDe
 async def test_topic_review_is_incomplete_if_it_cannot_tell_which_topics_a_group_consumes(
     monkeypatch: pytest.MonkeyPatch, report: GroupReport, has_members: list[bool], is_complete: bool
 ) -> None:
-    async def list_all(_: object) -> dict[str, GroupListing]:
+    async def list_patiently(_: object) -> dict[str, GroupListing]:
         return {"billing": GroupListing("billing", 1, GroupType.CLASSIC, "consumer", None)}
 
     async def read_groups(*_: object, **__: object) -> dict[str, GroupReport]:
@@ -91,7 +91,7 @@ async def test_topic_review_is_incomplete_if_it_cannot_tell_which_topics_a_group
     async def describe_cluster(*_: object, **__: object) -> object:
         return SimpleNamespace(operations={AclOperation.DESCRIBE})
 
-    monkeypatch.setattr(consumers.GroupSurvey, "list_all", list_all)
+    monkeypatch.setattr(consumers.GroupSurvey, "list_patiently", list_patiently)
     monkeypatch.setattr(consumers, "read_groups", read_groups)
     monkeypatch.setattr(visibility, "describe_cluster", describe_cluster)
     facts = TopicFacts(topic("orders"))

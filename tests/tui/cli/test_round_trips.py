@@ -80,7 +80,7 @@ def test_status_takes_five_round_trips_including_the_check_of_missing_internal_t
         "results": [{"resource_type": 4, "resource_name": "1", "configs": configs}]
     }
     result = cluster.run(_run_status(cluster.target, as_json=True, limit=None, watch_s=None), monkeypatch)
-    assert (result, cluster.counts()["DescribeConfigs"]) == ((0, 5), 4)
+    assert (result, cluster.counts()["DescribeConfigs"]) == ((int(factor > 3), 5), 4)
     assert (OFFSETS_TOPIC in capfd.readouterr().out) == (factor > 3)
 
 

@@ -217,7 +217,7 @@ def test_advice_is_to_check_an_unreachable_zookeeper_first_unless_a_broker_reach
     assert text(line).startswith(f"Next: {steps}")
 
 
-def test_hung_broker_is_shown_as_not_responding_but_status_still_exits_0() -> None:
+def test_hung_broker_is_shown_as_not_responding_and_status_exits_2() -> None:
     snapshot = cluster(1, 2, replace(up(3), silent_since=START)).reducer.snapshot
     assert "not responding" in text(*broker_rows.rows(snapshot, TIMES, START)[2].cells)
     assert "not responding" in text(*quorum_rows.rows(replace(snapshot, quorum=builders.quorum()))[-1].cells)
@@ -227,7 +227,7 @@ def test_hung_broker_is_shown_as_not_responding_but_status_still_exits_0() -> No
     assert problems(snapshot).worst.key == "broker-not-responding:3"
     assert problems(snapshot).worst.is_at_least
     assert not problems(snapshot).has_red
-    assert status_exit_code(snapshot) == 0
+    assert status_exit_code(snapshot) == 2
 
 
 def test_down_voter_is_shown_as_down_on_the_brokers_and_quorum_screens() -> None:

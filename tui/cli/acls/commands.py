@@ -14,6 +14,7 @@ from ktui.tui.cli.csv_output import csv_option
 from ktui.tui.cli.exits import run_command
 from ktui.tui.cli.help_pages import CommandGroup
 from ktui.tui.cli.options import connection_options, require_address
+from ktui.tui.cli.reports.gaps import allow_incomplete_option
 
 R = TypeVar("R")
 ONE_RESOURCE_MESSAGE: Final = (
@@ -75,6 +76,7 @@ def pop_resource(given: dict[str, Any]) -> tuple[ResourceKind, str] | None:
 @resource_options
 @click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")
 @csv_option
+@allow_incomplete_option
 @connection_options
 def list_acls(
     target: ConnectionConfig, *, principal: str | None, as_json: bool, as_csv: bool, **given: Any

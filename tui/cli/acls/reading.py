@@ -12,9 +12,10 @@ from ktui.adapters.acls.queries import fetch_acls
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.live.oneshot import open_cluster
 from ktui.adapters.polling.scope import BROKERS
-from ktui.tui.cli.csv_output import print_csv
 from ktui.tui.cli.exits import ExitCode
-from ktui.tui.cli.printing import print_json, print_lines, print_text
+from ktui.tui.cli.printing import print_json, print_text
+from ktui.tui.cli.reports.printer import print_report
+from ktui.tui.cli.reports.report import ROWS, Report
 from ktui.tui.cli.text_table import screen_table_lines, table_lines
 from ktui.tui.text.access import access_label
 from ktui.tui.text.sanitise import safe
@@ -43,15 +44,17 @@ async def list_acls(
         for entry in entries
         if (principal is None or entry.concerns(principal)) and (resource is None or entry.covers(*resource))
     ]
-    if as_json:
-        print_json({"acls": [acl_document(entry) for entry in matching]})
-    elif as_csv:
-        print_csv(_CSV_COLUMNS, map(acl_document, matching))
-    else:
-        print_lines(
-            screen_table_lines(acl_rows.ACL_COLUMNS, acl_rows.acl_rows(matching, _match_all, "principal"))
-        )
-    return ExitCode.DONE
+    report = Report(
+        rows=matching,
+        gaps=(),
+        document=acl_document,
+        envelope=lambda: {"acls": ROWS},
+        csv_columns=_CSV_COLUMNS,
+        text=lambda: screen_table_lines(
+            acl_rows.ACL_COLUMNS, acl_rows.acl_rows(matching, _match_all, "principal")
+        ),
+    )
+    return print_report(report, as_json=as_json, as_csv=as_csv)
 
 
 async def check_access(

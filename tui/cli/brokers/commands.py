@@ -15,6 +15,7 @@ from ktui.tui.cli.metrics_option import metrics_option, with_metrics
 from ktui.tui.cli.options import connection_options, require_address
 from ktui.tui.cli.param_types import Seconds
 from ktui.tui.cli.repeated_options import StrictCommand
+from ktui.tui.cli.reports.gaps import allow_incomplete_option
 
 
 @click.group(cls=CommandGroup)
@@ -25,6 +26,7 @@ def broker() -> None:
 @broker.command("list")
 @click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")
 @csv_option
+@allow_incomplete_option
 @connection_options
 def _list_brokers(target: ConnectionConfig, *, as_json: bool, as_csv: bool) -> None:
     """List brokers with their state, leaders, replicas and disk usage.

@@ -16,12 +16,12 @@ from ktui.adapters.live.problem_detector import ProblemDetector
 from ktui.adapters.polling.scope import WHOLE_CLUSTER
 from ktui.adapters.problems.model import Problem
 from ktui.tui.cli.cluster.status_json import Json, fault_documents, status_document
-from ktui.tui.cli.colour import colourise, supports_colour
-from ktui.tui.cli.csv_output import print_csv
 from ktui.tui.cli.exits import ExitCode, print_error
-from ktui.tui.cli.printing import print_json, print_lines, print_text
+from ktui.tui.cli.printing import print_json, print_text
+from ktui.tui.cli.reports.printer import print_report
+from ktui.tui.cli.reports.report import ROWS, Column, Report
 from ktui.tui.cli.text_table import table_lines
-from ktui.tui.cli.topics.snapshot import print_caveats
+from ktui.tui.cli.topics.snapshot import frozen_notes, print_caveats
 from ktui.tui.text.formats import UNKNOWN, number, percent, size, size_with_unit
 from ktui.tui.text.labels import CORDONED_LABEL
 from ktui.tui.text.node_states import broker_label
@@ -33,22 +33,23 @@ _CSV_COLUMNS: Final = (
     "id", "host", "port", "rack", "state", "health", "displayed_state", "controller", "cordoned", "version",
     "leaders", "replicas", "in_sync", "size_bytes", "disk_total_bytes", "disk_free_bytes",
 )  # fmt: skip
-_FIGURES: Final = ("LEADERS", "IN SYNC", "SIZE", "DISK")
 
 
 async def list_brokers(target: ConnectionConfig, *, as_json: bool, as_csv: bool) -> int:
     """Print every broker that is registered or has replicas, and return the exit code."""
     snapshot, problems = await _read_brokers(target)
     document = _list_document(snapshot, problems)
-    if as_json:
-        print_json(document)
-        return ExitCode.DONE
-    if as_csv:
-        print_csv(_CSV_COLUMNS, document["brokers"])
-    else:
-        print_lines(_list_lines(snapshot, problems, document["brokers"]))
-    print_caveats(snapshot, snapshot.faults)
-    return ExitCode.DONE
+    report = Report(
+        rows=document["brokers"],
+        gaps=(),  # One response lists all brokers. Any other failure leaves a cell unknown.
+        document=dict,
+        envelope=lambda: document | {"brokers": ROWS},
+        csv_columns=_CSV_COLUMNS,
+        columns=_list_columns(snapshot, problems),
+        faults=snapshot.faults,
+        notes=frozen_notes(snapshot),
+    )
+    return print_report(report, as_json=as_json, as_csv=as_csv)
 
 
 async def describe_brokers(target: ConnectionConfig, ids: Sequence[int], *, as_json: bool) -> int:
@@ -138,27 +139,33 @@ def _used_percent(total: int | None, free: int | None) -> str:
     return UNKNOWN if total is None or free is None else percent(total - free, total)
 
 
-def _list_lines(
-    snapshot: ClusterSnapshot, problems: Sequence[Problem], documents: Sequence[Json]
-) -> Iterator[str]:
-    brokers = list(zip(snapshot.brokers, documents, strict=True))
-    states = [_state(snapshot, problems, broker, facts) for broker, facts in brokers]
-    is_coloured = supports_colour()
-    rows = [
-        (
-            str(broker.id),
-            broker_address(broker),
-            colourise(state.text, state.tone, is_coloured=is_coloured),
-            number(facts["leaders"]),
-            f"{number(facts['in_sync'])}/{number(facts['replicas'])}",
-            size(facts["size_bytes"]),
-            _used_percent(facts["disk_total_bytes"], facts["disk_free_bytes"]),
-            safe(broker.rack or "-"),
-        )
-        for (broker, facts), state in zip(brokers, states, strict=True)
+def _list_columns(snapshot: ClusterSnapshot, problems: Sequence[Problem]) -> list[Column[Json]]:
+    brokers = {broker.id: broker for broker in snapshot.brokers}
+    return [
+        Column("ID", "id", lambda row: str(row["id"]), is_right=True),
+        Column("ADDRESS", "host", lambda row: broker_address(brokers[row["id"]])),
+        Column(
+            "STATE",
+            "displayed_state",
+            lambda row: _state(snapshot, problems, brokers[row["id"]], row),
+            is_essential=True,
+        ),
+        Column("LEADERS", "leaders", lambda row: number(row["leaders"]), is_right=True),
+        Column(
+            "IN SYNC",
+            "in_sync",
+            lambda row: f"{number(row['in_sync'])}/{number(row['replicas'])}",
+            is_right=True,
+        ),
+        Column("SIZE", "size_bytes", lambda row: size(row["size_bytes"]), is_right=True),
+        Column(
+            "DISK",
+            "disk_free_bytes",
+            lambda row: _used_percent(row["disk_total_bytes"], row["disk_free_bytes"]),
+            is_right=True,
+        ),
+        Column("RACK", "rack", lambda row: safe(row["rack"] or "-")),
     ]
-    titles = ("ID", "ADDRESS", "STATE", *_FIGURES, "RACK")
-    return table_lines(titles, rows, right=("ID", *_FIGURES), is_coloured=is_coloured, essential=("STATE",))
 
 
 def _detail_lines(

@@ -17,10 +17,10 @@ from ktui.adapters.polling.scope import BROKERS
 from ktui.tui.cli.change_report import current_report
 from ktui.tui.cli.changes.change_command import parse_field_values
 from ktui.tui.cli.changes.run_change import execute_change
-from ktui.tui.cli.csv_output import print_csv
 from ktui.tui.cli.exits import ExitCode, print_error, print_note, run_command
-from ktui.tui.cli.printing import print_change_result, print_json, print_lines
-from ktui.tui.cli.text_table import table_lines
+from ktui.tui.cli.printing import print_change_result
+from ktui.tui.cli.reports.printer import print_report
+from ktui.tui.cli.reports.report import ROWS, Column, Report
 from ktui.tui.text.sanitise import safe
 
 
@@ -55,16 +55,18 @@ async def list_levels(
     if not selected:
         message = f"No logger of broker {broker} has {text!r} in its name."
         raise kafka_error(ErrorCode.INVALID_CONFIG, message)
-    loggers = [{"name": name, "level": level} for name, level in selected.items()]
-    if as_json:
-        print_json({"broker": broker, "loggers": loggers})
-    elif as_csv:
-        print_csv(("name", "level"), loggers)
-    else:
-        print_lines(
-            table_lines(("LEVEL", "LOGGER"), [(safe(level), safe(name)) for name, level in selected.items()])
-        )
-    return ExitCode.DONE
+    report: Report[dict[str, str]] = Report(
+        rows=[{"name": name, "level": level} for name, level in selected.items()],
+        gaps=(),
+        document=dict,
+        envelope=lambda: {"broker": broker, "loggers": ROWS},
+        csv_columns=("name", "level"),
+        columns=(
+            Column("LEVEL", "level", lambda row: safe(row["level"])),
+            Column("LOGGER", "name", lambda row: safe(row["name"])),
+        ),
+    )
+    return print_report(report, as_json=as_json, as_csv=as_csv)
 
 
 async def set_level(target: ConnectionConfig, change: SetLogLevel) -> int:

@@ -75,7 +75,7 @@ def _handle_all_profiles(command: Callable[..., None]) -> Callable[..., None]:
     metavar="[DURATION]",
     help="Also check consumer groups, and observe lagging groups for this long. Use at least 20s.  [default: 30s]",
 )
-@click.option("--strict", "is_strict", is_flag=True, help="Exit 1 for any critical (red) problem.")
+@click.option("--strict", "is_strict", is_flag=True, help="Also exit 2 if ZooKeeper may be down.")
 @click.option(
     "--all-profiles",
     is_flag=True,
@@ -98,13 +98,12 @@ def status(
 
     Lists problems, worst first, followed by the mode, controller, brokers and partitions.
 
-    Exits 0 if the cluster is healthy. Exits 1 if partitions are offline or under min ISR, there is no active
-    controller, or a connector has failed (with --kafka-connect). Also exits 1 if a broker is down, refuses
-    connections, is cut off from the controller or advertises another's address. Problems that the profile ignores do
-    not count, nor does a broker that is down but has no replicas.
+    Exits 0 if the cluster is healthy or has only warnings. Exits 1 for any critical problem, and if a broker with
+    replicas is down or refuses connections, or a connector has failed (with --kafka-connect). Problems that the
+    profile ignores do not count.
 
-    Exits 2 if ktui cannot connect, no broker is reachable at its advertised address, or the check times out. With
-    --strict, also exits 2 if ZooKeeper may be down. Exits 3 if an address leads to another cluster.
+    Exits 2 if ktui cannot connect, the check times out, or a broker with replicas has stopped responding. Exits 3 if
+    an address leads to another cluster.
 
     With --all-profiles, exits 2 if any cluster is unreachable, and otherwise 1 if any cluster is unhealthy.
     """

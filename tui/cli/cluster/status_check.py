@@ -8,6 +8,7 @@ from collections.abc import Collection
 from typing import TYPE_CHECKING, NamedTuple
 
 from ktui.tui.cli.exits import ExitCode
+from ktui.tui.cli.reports.gaps import failed_reads
 
 if TYPE_CHECKING:
     from ktui.adapters.client.connections.config import ConnectionConfig
@@ -30,15 +31,17 @@ class StatusReport(NamedTuple):
     """The problems that the check found."""
 
     def code(self, *, is_strict: bool) -> ExitCode:
-        """Return the exit code for this report. With `is_strict`, any critical problem counts as unhealthy."""
+        """Return the exit code for this report. With `is_strict`, a ZooKeeper that may be down fails the check."""
         if unreachable_listeners(self.wrong) is not None:
             return ExitCode.NO_CONNECTION
         codes = {health_exit_code(self.snapshot, self.wrong)}
         if self.connectors is not None and self.connectors.reason is not None:
             codes.add(ExitCode.NO_CONNECTION)
-        if is_strict and self.snapshot.discovered_outage is not None:
+        if self.groups.faults and _has_unread_groups(self.snapshot, self.groups):
+            codes.add(ExitCode.INCOMPLETE)
+        if is_strict and _may_zookeeper_be_down(self.snapshot, self.wrong):
             codes.add(ExitCode.NO_CONNECTION)
-        return worst_code(codes | ({_strict_exit_code(self.wrong, self.groups)} if is_strict else set()))
+        return worst_code(codes)
 
 
 async def check_status(
@@ -90,7 +93,8 @@ async def _read_snapshot(cluster: OpenCluster) -> ClusterSnapshot:
             return snapshot
         await early
     # The early check is repeated only if the confirmed topics or brokers differ.
-    return await _with_facts_for_advice(cluster, await cluster.with_internal_topics(snapshot))
+    snapshot = await _with_facts_for_advice(cluster, await cluster.with_internal_topics(snapshot))
+    return await cluster.with_migration(snapshot)
 
 
 async def _with_facts_for_advice(cluster: OpenCluster, snapshot: ClusterSnapshot) -> ClusterSnapshot:
@@ -129,23 +133,23 @@ async def _add_cluster_details(
     return await add_cluster_details(report, cluster, snapshot, dated)
 
 
-def _strict_exit_code(problems: ProblemsSnapshot, groups: GroupsSnapshot) -> ExitCode:
-    """Return the exit code for `--strict`: UNHEALTHY for any critical problem.
-
-    If a broker does not respond, its groups may be stuck, so the code is NO_CONNECTION. Missing permission to
-    see some groups does not count. The same code applies if ZooKeeper may be down.
-    """
-    from ktui.adapters.groups.jobs import JobKind
+def _may_zookeeper_be_down(snapshot: ClusterSnapshot, problems: ProblemsSnapshot) -> bool:
     from ktui.adapters.problems.model import ProblemKind
 
-    if problems.has_red:
-        return ExitCode.UNHEALTHY
     zookeeper = problems.of(ProblemKind.ZOOKEEPER_UNREACHABLE)
-    if any(problem.affects_health and not problem.may_be_running for problem in zookeeper):
-        return ExitCode.NO_CONNECTION
-    unanswered = frozenset(JobKind)
-    return (
-        ExitCode.NO_CONNECTION if any(fault.what in unanswered for fault in groups.faults) else ExitCode.DONE
+    is_unreachable = any(problem.affects_health and not problem.may_be_running for problem in zookeeper)
+    return is_unreachable or snapshot.discovered_outage is not None
+
+
+def _has_unread_groups(snapshot: ClusterSnapshot, groups: GroupsSnapshot) -> bool:
+    """Return whether a broker has failed to report on its groups, which may be stuck."""
+    from ktui.adapters.cluster.misreported_brokers import never_reached_brokers
+    from ktui.adapters.groups.availability import OFFLINE_FAILURE_KEY
+    from ktui.adapters.groups.jobs import JobKind
+
+    subjects, never_reached = {*JobKind, OFFLINE_FAILURE_KEY[0]}, never_reached_brokers(snapshot.faults)
+    return any(
+        fault.what in subjects and fault.broker not in never_reached for fault in failed_reads(groups.faults)
     )
 
 
@@ -155,10 +159,12 @@ def worst_code(codes: Collection[ExitCode]) -> ExitCode:
 
 
 def health_exit_code(snapshot: ClusterSnapshot, problems: ProblemsSnapshot) -> ExitCode:
-    """Return the exit code without `--strict`. An incomplete snapshot can only prove that the cluster is unhealthy.
+    """Return the exit code for a cluster. An incomplete snapshot can only prove that the cluster is unhealthy.
 
     `problems` is the list of problems that is printed, so problems that the profile ignores do not count.
     """
+    from ktui.adapters.cluster.misreported_brokers import never_reached_brokers
+    from ktui.adapters.common.errors import FailureKind
     from ktui.adapters.problems.model import ProblemKind
 
     if unreachable_listeners(problems) is not None or problems.of(ProblemKind.CLUSTER_MISMATCH):
@@ -167,9 +173,18 @@ def health_exit_code(snapshot: ClusterSnapshot, problems: ProblemsSnapshot) -> E
         return ExitCode.NO_CONNECTION
     if any(map(_fails_health_check, problems.problems)) or _is_controller_unreported(snapshot):
         return ExitCode.UNHEALTHY
-    if any(_refuses_clients(snapshot, each) for each in problems.of(ProblemKind.BROKER_NOT_RESPONDING)):
+    silent = [
+        each for each in problems.of(ProblemKind.BROKER_NOT_RESPONDING) if _holds_replicas(snapshot, each)
+    ]
+    if any(problem.failure is FailureKind.REFUSED for problem in silent):
         return ExitCode.UNHEALTHY
-    return ExitCode.NO_CONNECTION if snapshot.is_partial or snapshot.is_unanswered else ExitCode.DONE
+    never_reached = never_reached_brokers(snapshot.faults)
+    has_stopped = any(problem.about.broker not in never_reached for problem in silent)
+    return (
+        ExitCode.NO_CONNECTION
+        if has_stopped or snapshot.is_partial or snapshot.is_unanswered
+        else ExitCode.DONE
+    )
 
 
 def unreachable_listeners(problems: ProblemsSnapshot) -> Problem | None:
@@ -182,8 +197,8 @@ def unreachable_listeners(problems: ProblemsSnapshot) -> Problem | None:
 
 
 def _fails_health_check(problem: Problem) -> bool:
-    """Return whether the problem has a documented exit code of 1. A missing broker without replicas is only a note."""
-    from ktui.adapters.problems.model import ProblemKind, SuggestedAction
+    """Return whether the problem is critical, or is one of the warnings that have exit code 1."""
+    from ktui.adapters.problems.model import ProblemKind, Severity, SuggestedAction
 
     fatal = (
         ProblemKind.CLUSTER_UNREACHABLE,
@@ -197,16 +212,16 @@ def _fails_health_check(problem: Problem) -> bool:
     stops_clients = problem.effect.offline > 0 or problem.effect.refuse_writes > 0
     # Such a broker is fenced, but keeps directing its clients to itself.
     stops_clients |= problem.next is SuggestedAction.CHECK_QUORUM_ACCESS
-    return problem.affects_health and (problem.kind in fatal or stops_clients)
+    return problem.affects_health and (
+        problem.severity is Severity.RED or problem.kind in fatal or stops_clients
+    )
 
 
-def _refuses_clients(snapshot: ClusterSnapshot, problem: Problem) -> bool:
-    """Return whether a registered broker refuses connections, and may hold replicas."""
+def _holds_replicas(snapshot: ClusterSnapshot, problem: Problem) -> bool:
+    """Return whether the problem's broker may hold replicas."""
     from ktui.adapters.cluster.problems.brokers import is_drained
-    from ktui.adapters.common.errors import FailureKind
 
-    broker = problem.about.broker
-    return problem.failure is FailureKind.REFUSED and broker is not None and not is_drained(snapshot, broker)
+    return problem.about.broker is not None and not is_drained(snapshot, problem.about.broker)
 
 
 def _is_controller_unreported(snapshot: ClusterSnapshot) -> bool:

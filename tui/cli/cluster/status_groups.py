@@ -9,11 +9,14 @@ from collections.abc import Iterable
 from typing import TYPE_CHECKING, Final
 
 from ktui.adapters.client.client import KafkaClient
+from ktui.adapters.common.formats import counted
 from ktui.adapters.groups.health import FAR_BEHIND_S, stopped_before_monitoring
 from ktui.adapters.groups.history.commit_patterns import MAX_STOPPED_GROUPS, CommitPatternReader
 from ktui.adapters.groups.model import GroupDetail, LagStatus
 from ktui.adapters.groups.oneshot import GroupReader
 from ktui.adapters.groups.snapshot import GroupsSnapshot
+from ktui.tui.cli.exits import print_note
+from ktui.tui.text.formats import age
 
 if TYPE_CHECKING:
     from ktui.adapters.cluster.model import ClusterSnapshot
@@ -55,10 +58,12 @@ async def check_groups(
 
     habits = CommitPatternReader(cluster.pool, lambda: snapshot)
     reader = GroupReader(cluster.pool, snapshot, timeout_s=cluster.target.timeout_s, read_habits=habits)
-    by_name = await reader.list_all()
-    details = dict(await reader.details(list(by_name.values())))
+    by_name = await reader.list_patiently()
+    details = dict(await reader.details_patiently(list(by_name.values())))
     lagging = [by_name[name] for name, detail in details.items() if _needs_observation(detail)]
     if lagging:
+        where = f" on {cluster.target.name}" if cluster.target.name else ""
+        print_note(f"observing {counted(len(lagging), 'lagging group')}{where} for {age(seconds)}")
         details |= await reader.details(lagging, over_s=seconds)
     deadline = time.monotonic() + _LAST_ACTIVE_BUDGET_S
     for detail in _stopped_groups(details.values())[:MAX_STOPPED_GROUPS]:
@@ -70,6 +75,6 @@ async def check_groups(
         listed=tuple(by_name.values()),
         by_name=by_name,
         details=await mark_standby_groups(client, snapshot.topics, by_name, details),
-        faults=reader.faults,
+        faults=tuple(dict.fromkeys((*reader.faults, *reader.unread.values()))),
         watched_s=seconds,
     )

@@ -13,6 +13,7 @@ from ktui.tui.cli.csv_output import csv_option
 from ktui.tui.cli.exits import run_command
 from ktui.tui.cli.help_pages import CommandGroup
 from ktui.tui.cli.options import connection_options, require_address
+from ktui.tui.cli.reports.gaps import allow_incomplete_option
 
 
 @click.group(cls=CommandGroup)
@@ -32,6 +33,7 @@ def config() -> None:
 @click.option("--broker", type=click.IntRange(min=0), metavar="ID", help="Show the configs of this broker.")
 @click.option("--broker-defaults", is_flag=True, help="Show the cluster-wide broker defaults.")
 @click.option("--group", metavar="GROUP", help="Show the configs of this group (Kafka 4.0 or later).")
+@allow_incomplete_option
 @connection_options
 def show_configs(
     target: ConnectionConfig,

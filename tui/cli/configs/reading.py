@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from functools import partial
 from typing import Final
 
 from ktui.adapters.changes.admin import AdminClient
@@ -14,13 +15,24 @@ from ktui.adapters.client.requests.config_values import ConfigResourceType, Conf
 from ktui.adapters.common.request_errors import kafka_error
 from ktui.adapters.live.oneshot import open_cluster
 from ktui.adapters.polling.scope import BROKERS
-from ktui.tui.cli.changes.run_change import print_message
-from ktui.tui.cli.csv_output import print_csv
-from ktui.tui.cli.exits import ExitCode
-from ktui.tui.cli.printing import print_json, print_lines
-from ktui.tui.cli.text_table import table_lines
+from ktui.tui.cli.fitting.width import fit_text
+from ktui.tui.cli.reports.printer import print_report
+from ktui.tui.cli.reports.report import ROWS, Column, Report
 from ktui.tui.text.sanitise import safe
 
+_COLUMNS: Final[Sequence[Column[ConfigValue]]] = (
+    Column("NAME", "name", lambda config: safe(config.name)),
+    Column(
+        "VALUE",
+        "value",
+        lambda config: SECRET if config.is_sensitive else safe(config.value or ""),
+        is_essential=True,
+    ),
+    Column("SOURCE", "source", lambda config: config.source.value),
+)
+_DOCUMENTATION: Final[Column[ConfigValue]] = Column(
+    "DOCUMENTATION", "documentation", lambda config: safe(" ".join((config.documentation or "").split()))
+)
 _CSV_COLUMNS: Final = ("name", "value", "source", "sensitive", "read_only")
 
 
@@ -55,25 +67,17 @@ async def show_configs(
             ErrorCode.INVALID_CONFIG,
             f"{owner.text} has no config named {missing[0]}. Use --all to list its configs.",
         )
-    entries = [_config_document(value, is_documented=is_documented) for value in selected]
-    if as_csv:
-        print_csv((*_CSV_COLUMNS, *(("documentation",) if is_documented else ())), entries)
-        return ExitCode.DONE
-    if as_json:
-        print_json({"configs": entries})
-        return ExitCode.DONE
-    if not selected:
-        print_message(f"No overrides are set on {owner.text}. Use --all to show all effective values.")
-        return ExitCode.DONE
-    titles = ("NAME", "VALUE", "SOURCE", *(("DOCUMENTATION",) if is_documented else ()))
-    print_lines(
-        table_lines(
-            titles,
-            [_config_row(value, is_documented=is_documented) for value in selected],
-            essential=("VALUE",),
-        )
+    no_overrides = f"No overrides are set on {owner.text}. Use --all to show all effective values."
+    report = Report(
+        rows=selected,
+        gaps=(),
+        document=partial(_config_document, is_documented=is_documented),
+        envelope=lambda: {"configs": ROWS},
+        csv_columns=(*_CSV_COLUMNS, *(("documentation",) if is_documented else ())),
+        columns=(*_COLUMNS, *((_DOCUMENTATION,) if is_documented else ())),
+        text=None if selected else lambda: [fit_text(safe(no_overrides))],
     )
-    return ExitCode.DONE
+    return print_report(report, as_json=as_json, as_csv=as_csv)
 
 
 async def _require_topic(admin: AdminClient, name: str, *, may_be_key: bool) -> None:
@@ -112,10 +116,3 @@ def _config_document(value: ConfigValue, *, is_documented: bool) -> dict[str, ob
         "read_only": value.is_read_only,
     }
     return entry | ({"documentation": value.documentation} if is_documented else {})
-
-
-def _config_row(value: ConfigValue, *, is_documented: bool) -> tuple[str, ...]:
-    """Return the table cells of a config, with a sensitive value masked."""
-    text = SECRET if value.is_sensitive else safe(value.value or "")
-    row = (safe(value.name), text, value.source.value)
-    return (*row, safe(" ".join((value.documentation or "").split()))) if is_documented else row

@@ -14,6 +14,7 @@ from ktui.tui.cli.exits import run_command
 from ktui.tui.cli.help_pages import CommandGroup
 from ktui.tui.cli.option_values import input_file
 from ktui.tui.cli.options import connection_options
+from ktui.tui.cli.reports.gaps import allow_incomplete_option
 
 if TYPE_CHECKING:
     from ktui.adapters.changes.operation import Operation
@@ -28,6 +29,7 @@ def connector() -> None:
 @connect_option
 @click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")
 @csv_option
+@allow_incomplete_option
 @connection_options
 def list_connectors(target: ConnectionConfig, *, connect: str | None, as_json: bool, as_csv: bool) -> None:
     """List connectors, worst first.

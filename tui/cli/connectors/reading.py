@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import time
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from typing import Any, Final
 
 from ktui.adapters.client.connections.config import ConnectionConfig
@@ -21,12 +21,11 @@ from ktui.adapters.live.oneshot import open_cluster, require_topics
 from ktui.adapters.polling.scope import ALL_TOPICS
 from ktui.tui.cells.lag_cells import NONE, lag_cell, time_lag_cell
 from ktui.tui.cli.cluster.status_json import fault_documents, iso_timestamp
-from ktui.tui.cli.colour import supports_colour
-from ktui.tui.cli.csv_output import print_csv
 from ktui.tui.cli.exits import ExitCode, print_error, print_note
 from ktui.tui.cli.options import has_address
 from ktui.tui.cli.printing import print_json, print_lines, print_text
-from ktui.tui.cli.text_table import table_lines
+from ktui.tui.cli.reports.printer import print_report
+from ktui.tui.cli.reports.report import ROWS, Column, Report
 from ktui.tui.text.formats import UNKNOWN
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.connectors import lines as connector_lines
@@ -41,30 +40,29 @@ _CSV_COLUMNS: Final = (
 
 
 async def list_connectors(target: ConnectionConfig, *, as_json: bool, as_csv: bool = False) -> int:
-    """Print all connectors, worst first. Returns NO_CONNECTION if any worker did not respond."""
+    """Print all connectors, worst first, and return the exit code."""
     workers = create_workers(target)
     result = await list_all_connectors(workers)
     lags, connectors = await _add_cluster_details(target, result.connectors)
     connectors = sorted(
         connectors, key=lambda connector: connector_severity_key(connector, lags.get(connector.group or ""))
     )
-    if as_json:
-        faults = [
-            ReadFailure.from_error("connectors", worker.url, error, time.time())
-            for worker, error in result.silent
-        ]
-        documents = [connector_summary(connector, lags) for connector in connectors]
-        print_json({"connectors": documents, "faults": fault_documents(faults)})
-    elif as_csv:
-        rows = (connector_summary(connector, lags) | {"worker": connector.worker} for connector in connectors)
-        print_csv(_CSV_COLUMNS, rows)
-    else:
-        _print_table(connectors, lags, names_connect=len(workers) > 1)
-    for _, error in result.silent:
-        print_error(f"note: {safe(str(error))}")
-    if not connectors and not as_json:
-        print_error(f"No connectors found at {safe(' or '.join(worker.url for worker in workers))}.")
-    return ExitCode.NO_CONNECTION if result.silent else ExitCode.DONE
+    faults = [
+        ReadFailure.from_error("connectors", worker.url, error, time.time())
+        for worker, error in result.silent
+    ]
+    urls = " or ".join(worker.url for worker in workers)
+    report = Report(
+        rows=connectors,
+        gaps=faults,
+        document=lambda connector: connector_summary(connector, lags),
+        envelope=lambda: {"connectors": ROWS, "faults": fault_documents(faults)},
+        csv_columns=_CSV_COLUMNS,
+        csv_rows=lambda connector: [connector_summary(connector, lags) | {"worker": connector.worker}],
+        columns=[*_columns(connectors, lags, names_connect=len(workers) > 1)],
+        notes=() if connectors else [f"No connectors found at {urls}."],
+    )
+    return print_report(report, as_json=as_json, as_csv=as_csv)
 
 
 async def describe_connector(target: ConnectionConfig, name: str, *, as_json: bool) -> int:
@@ -158,39 +156,25 @@ def connector_description(connector: Connector, lags: Lags) -> dict[str, Any]:
     }
 
 
-def _print_table(connectors: Sequence[Connector], lags: Lags, *, names_connect: bool) -> None:
-    """Print the connectors as a table. `names_connect` adds a column for the Connect cluster."""
-    has_times = any(connector.worst_since is not None for connector in connectors)
-    optional_titles = [*(["LAG", "TIME LAG"] if lags else []), *(["SINCE"] if has_times else [])]
-    titles = [
-        "CONNECTOR",
-        *(["CONNECT"] if names_connect else []),
-        "TYPE",
-        "TASKS",
-        "WORKER",
-        "TOPICS",
-        *optional_titles,
-        "STATE",
-    ]
-    states = [connector_lines.state_cell(connector) for connector in connectors]
-    table = [
-        (
-            safe(connector.name),
-            *((safe(connector.connect),) if names_connect else ()),
-            safe(connector.kind),
-            connector_lines.tasks_cell(connector).text,
-            safe(connector.worker),
-            connector_lines.topics_text(connector),
-            *(lag_texts(lags.get(connector.group or "")) if lags else ()),
-            *((iso_timestamp(connector.worst_since) or UNKNOWN,) if has_times else ()),
-            state.text,
+def _columns(
+    connectors: Sequence[Connector], lags: Lags, *, names_connect: bool
+) -> Iterator[Column[Connector]]:
+    """Yield the columns that have any data. `names_connect` adds a column for the Connect cluster."""
+    yield Column("CONNECTOR", "name", lambda row: safe(row.name))
+    if names_connect:
+        yield Column("CONNECT", "connect", lambda row: safe(row.connect))
+    yield Column("TYPE", "type", lambda row: safe(row.kind))
+    yield Column("TASKS", "tasks.running", lambda row: connector_lines.tasks_cell(row).text)
+    yield Column("WORKER", "worker", lambda row: safe(row.worker))
+    yield Column("TOPICS", "topics", connector_lines.topics_text)
+    if lags:
+        yield Column("LAG", "lag", lambda row: lag_texts(lags.get(row.group or ""))[0], is_right=True)
+        yield Column(
+            "TIME LAG", "behind_s", lambda row: lag_texts(lags.get(row.group or ""))[1], is_right=True
         )
-        for connector, state in zip(connectors, states, strict=True)
-    ]
-    tones = [state.tone for state in states]
-    print_lines(
-        table_lines(titles, table, right=("LAG", "TIME LAG"), tones=tones, is_coloured=supports_colour())
-    )
+    if any(connector.worst_since is not None for connector in connectors):
+        yield Column("SINCE", "since", lambda row: iso_timestamp(row.worst_since) or UNKNOWN)
+    yield Column("STATE", "state", connector_lines.state_cell)
 
 
 def lag_texts(detail: GroupDetail | None) -> tuple[str, str]:

@@ -10,6 +10,7 @@ from ktui.tui.cli.csv_output import csv_option
 from ktui.tui.cli.exits import run_command
 from ktui.tui.cli.help_pages import CommandGroup
 from ktui.tui.cli.options import connection_options, require_address
+from ktui.tui.cli.reports.gaps import allow_incomplete_option
 
 
 @click.group(cls=CommandGroup)
@@ -21,6 +22,7 @@ def dlq() -> None:
 @click.argument("topic", metavar="TOPIC")
 @click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")
 @csv_option
+@allow_incomplete_option
 @connection_options
 def causes(target: ConnectionConfig, topic: str, *, as_json: bool, as_csv: bool) -> None:
     """Group the records in a dead-letter topic by cause.

@@ -52,6 +52,7 @@ def list_groups(target: ConnectionConfig, *, with_lag: bool, as_json: bool, as_c
     "20s to also show each group's status.",
 )
 @click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")
+@allow_incomplete_option
 @connection_options
 def describe_groups(
     target: ConnectionConfig, groups: tuple[str, ...], *, over_s: float | None, as_json: bool
@@ -73,6 +74,7 @@ def describe_groups(
     help="Observe the group for at most this long.  [default: until the cause is clear, up to 55s]",
 )
 @click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")
+@allow_incomplete_option
 @connection_options
 def why(target: ConnectionConfig, name: str, *, most_s: float | None, as_json: bool) -> None:
     """Diagnose consumer lag.
@@ -95,6 +97,7 @@ def why(target: ConnectionConfig, name: str, *, most_s: float | None, as_json: b
     help="Start time, e.g. 12h (ago), 'yesterday 20:00' or 2026-01-31T12:00.",
 )
 @click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")
+@allow_incomplete_option
 @connection_options
 def history(target: ConnectionConfig, name: str, *, since: str, as_json: bool) -> None:
     """Show a group's past lag, members and rebalances.

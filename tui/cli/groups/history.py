@@ -21,6 +21,7 @@ from ktui.adapters.polling.scope import ALL_TOPICS
 from ktui.tui.cli.exits import ExitCode, print_error
 from ktui.tui.cli.fitting.width import output_width
 from ktui.tui.cli.printing import print_json, print_text
+from ktui.tui.cli.reports.gaps import report_gaps
 from ktui.tui.cli.text_table import table_lines
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.times import TimeFormatter
@@ -58,8 +59,10 @@ async def show_history(target: ConnectionConfig, group: str, since_ms: int, *, a
         reason = past.reason or "the group does not appear in its coordinator's log"
         print_error(f"No history found for group {safe(group)}: {safe(reason).removesuffix('.')}.")
     if has_history:
-        return ExitCode.DONE
-    return ExitCode.NO_CONNECTION if Availability(snapshot).is_offline(group) else ExitCode.REFUSED
+        is_cut_short = past.has_failed and history.since_ms > since_ms
+        return report_gaps([*history.failures, *[f"Older history is missing: {past.reason}"] * is_cut_short])
+    is_unread = past.has_failed or Availability(snapshot).is_offline(group)
+    return ExitCode.NO_CONNECTION if is_unread else ExitCode.REFUSED
 
 
 def history_lines(history: GroupHistory, width: int) -> Iterator[str]:

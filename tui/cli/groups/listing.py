@@ -90,7 +90,9 @@ async def _fetch_groups_with_lag(
     reader = GroupReader(pool, snapshot, timeout_s=timeout_s, prefetch=prefetch)
     groups = await _fetch_groups(reader)
     client, names = KafkaClient(pool, timeout_s=timeout_s), [group.name for group in groups]
-    details = await mark_standby_groups(client, snapshot.topics, names, await reader.details(groups))
+    details = await mark_standby_groups(
+        client, snapshot.topics, names, await reader.details_patiently(groups)
+    )
     return groups, details, reader
 
 

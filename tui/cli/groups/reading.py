@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 
 from ktui.adapters.client.client import KafkaClient
 from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.cluster.model import broker_location
 from ktui.adapters.common.errors import NoResponseError
 from ktui.adapters.groups.history.commit_patterns import CommitPatternReader
+from ktui.adapters.groups.listed_groups import ListedGroups
 from ktui.adapters.groups.oneshot import GroupReader, unavailable_group_message
 from ktui.adapters.live.oneshot import require_topics
 from ktui.adapters.mirror.checkpoints import mark_standby_groups
@@ -18,9 +20,9 @@ from ktui.tui.cli.groups.json import describe_document
 from ktui.tui.cli.groups.listing import require_response
 from ktui.tui.cli.groups.opening import open_for_groups
 from ktui.tui.cli.groups.text import describe_lines
-from ktui.tui.cli.printing import print_json, print_read_failures, print_text
+from ktui.tui.cli.printing import print_json, print_text
+from ktui.tui.cli.reports.gaps import report_gaps
 from ktui.tui.text.internal_topics import no_groups_reason
-from ktui.tui.text.sanitise import safe
 
 
 async def describe_groups(
@@ -28,8 +30,7 @@ async def describe_groups(
 ) -> int:
     """Describe the named groups and return the exit code.
 
-    The code is nonzero if a group does not exist, its coordinator is offline or loading, or a missing permission hides
-    part of its lag.
+    The code is nonzero if a group does not exist or cannot be read, or a missing permission hides part of its lag.
     """
     requested = list(dict.fromkeys(names))
     async with open_for_groups(target, COORDINATORS, requested) as (cluster, snapshot, prefetch):
@@ -51,7 +52,7 @@ async def describe_groups(
             require_response([gap for gap in listed.gaps if gap.broker is not None], groups)
         if not as_json:
             reader.prefetch_settings()
-        details = await reader.details(groups, over_s=over_s)
+        details = await reader.details_patiently(groups, over_s=over_s)
         client = KafkaClient(cluster.pool, timeout_s=target.timeout_s)
         details = await mark_standby_groups(client, snapshot.topics, known, details)
         settings = {} if as_json else await reader.settings_of(details.values())
@@ -62,23 +63,30 @@ async def describe_groups(
         for group in groups:
             detail = details.get(group.name)
             print_text(describe_lines(group, detail, settings, is_coloured=supports_colour()))
-        print_read_failures(reader.faults)
     missing = [name for name in requested if name not in known]
-    _print_missing(missing, unavailable, list(known))
-    if reason is not None:
-        print_error(reason)
-    if unavailable:
-        return ExitCode.NO_CONNECTION
+    absent = [name for name in missing if name not in unavailable and not listed.possible_coordinators(name)]
+    unlisted = _unlisted_messages(set(missing).difference(absent), listed)
+    code = report_gaps([*reader.unread.values(), *unlisted], faults=() if as_json else reader.faults)
+    _print_absent(absent, list(known), reason)
     is_hidden = any(detail.is_partial for detail in details.values())
-    return ExitCode.REFUSED if missing or is_hidden else ExitCode.DONE
+    return code or (ExitCode.REFUSED if absent or is_hidden else ExitCode.DONE)
 
 
-def _print_missing(missing: Sequence[str], unavailable: Mapping[str, str], known: Sequence[str]) -> None:
-    """Print why each missing group was not found."""
-    for text in unavailable.values():
-        print_error(safe(text))
-    if absent := [name for name in missing if name not in unavailable]:
+def _unlisted_messages(names: Iterable[str], listed: ListedGroups) -> Iterator[str]:
+    """Yield the reason why each of these groups may exist although no broker has listed it."""
+    for name in sorted(names):
+        brokers = ", ".join(map(broker_location, listed.possible_coordinators(name)))
+        yield (
+            unavailable_group_message(name, listed) or f"cannot read group {name}: {brokers} did not respond"
+        )
+
+
+def _print_absent(absent: Sequence[str], known: Sequence[str], reason: str | None) -> None:
+    """Print an error for each group that does not exist, and the reason if no group can exist."""
+    if absent:
         from ktui.tui.cli.missing_names import missing_messages
 
         for message in missing_messages("Group", absent, known):
             print_error(message)
+    if reason is not None:
+        print_error(reason)

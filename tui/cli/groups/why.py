@@ -23,6 +23,7 @@ from ktui.tui.cli.fitting.prose import wrap
 from ktui.tui.cli.fitting.width import output_width
 from ktui.tui.cli.guarded_clusters import for_health_check
 from ktui.tui.cli.printing import print_json, print_text
+from ktui.tui.cli.reports.gaps import report_gaps
 from ktui.tui.text.formats import age
 from ktui.tui.text.internal_topics import no_groups_reason
 from ktui.tui.text.sanitise import safe
@@ -61,7 +62,8 @@ async def diagnose_group(target: ConnectionConfig, name: str, *, most_s: float |
     else:
         width = output_width()
         print_text(diagnosis_lines(facts, findings, width))
-    return ExitCode.REFUSED if facts.is_partial and not findings else ExitCode.DONE
+    code = report_gaps(["A broker had not responded yet, so there may be other causes."] * facts.is_awaited)
+    return code or (ExitCode.REFUSED if facts.is_partial and not findings else ExitCode.DONE)
 
 
 def diagnosis_document(facts: GroupFacts, found: Sequence[Finding]) -> Json:

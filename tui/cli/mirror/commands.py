@@ -9,6 +9,7 @@ from ktui.tui.cli.exits import run_command
 from ktui.tui.cli.help_pages import CommandGroup
 from ktui.tui.cli.options import connection_options
 from ktui.tui.cli.repeated_options import StrictCommand
+from ktui.tui.cli.reports.gaps import allow_incomplete_option
 from ktui.tui.cli.two_clusters import resolve_clusters, source_and_target_options
 
 
@@ -20,6 +21,7 @@ def mirror() -> None:
 @mirror.command(cls=StrictCommand)
 @source_and_target_options("The cluster that is copied.", "The standby cluster.")
 @click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")
+@allow_incomplete_option
 @connection_options
 def status(
     target: ConnectionConfig, *, source_profile: str | None, target_profile: str | None, as_json: bool

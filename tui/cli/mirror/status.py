@@ -18,6 +18,7 @@ from ktui.tui.cli.colour import colourise, supports_colour
 from ktui.tui.cli.exits import ExitCode, print_error
 from ktui.tui.cli.guarded_clusters import for_health_check
 from ktui.tui.cli.printing import print_json, print_text
+from ktui.tui.cli.reports.gaps import report_gaps
 from ktui.tui.cli.text_table import table_lines
 from ktui.tui.cli.two_clusters import NamedCluster, open_named
 from ktui.tui.text import mirror as words
@@ -38,14 +39,13 @@ async def show_status(source: NamedCluster | None, target: NamedCluster, *, as_j
         print_json(status_document(report))
     else:
         print_text(_text_lines(report))
-    for line in () if as_json else report.not_checked:
-        print_error(f"could not check {line}")
+    code = report_gaps(f"could not check {line}" for line in report.not_checked)
     if not report.flows:
         origin = "" if first is None else f" from {first.name}"
         print_error(f"no MirrorMaker flow{origin} to {target.name} was found. {words.NO_FLOW_ADVICE}")
     if any(flow.has_failed for flow in report.flows):
         return ExitCode.UNHEALTHY
-    return ExitCode.DONE if report.flows and not report.not_checked else ExitCode.NO_CONNECTION
+    return code if report.flows else ExitCode.NO_CONNECTION
 
 
 def _has_masks(cluster: NamedCluster | None, side: Side | None) -> bool:

@@ -191,6 +191,7 @@ class _ReassignmentsCommand(StrictCommand):
 @click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")
 @csv_option
 @dry_run_option
+@allow_incomplete_option
 @connection_options
 def show_reassignments(
     target: ConnectionConfig, *, clear_throttle: bool, as_json: bool, as_csv: bool

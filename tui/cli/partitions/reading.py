@@ -14,15 +14,21 @@ from ktui.adapters.changes.reassignments.throttle import (
 )
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.live.oneshot import open_cluster
-from ktui.tui.cli.changes.run_change import print_message
-from ktui.tui.cli.csv_output import print_csv
-from ktui.tui.cli.exits import ExitCode, print_error
-from ktui.tui.cli.printing import print_json, print_lines
-from ktui.tui.cli.text_table import table_lines
+from ktui.tui.cli.fitting.width import fit_text
+from ktui.tui.cli.reports.printer import print_report
+from ktui.tui.cli.reports.report import ROWS, Column, Report
 from ktui.tui.text.formats import ids, size_with_unit
 from ktui.tui.text.reassignment_progress import progress_text
 from ktui.tui.text.sanitise import safe
 
+_COLUMNS: Final[Sequence[Column[ReassignmentProgress]]] = (
+    Column("PARTITION", "partition", lambda move: safe(f"{move.topic}-{move.partition}")),
+    Column("ADDING", "adding", lambda move: ids(move.adding)),
+    Column("REMOVING", "removing", lambda move: ids(move.removing)),
+    Column("COPIED", "copied_bytes", lambda move: size_with_unit(move.copied_bytes), is_right=True),
+    Column("TOTAL", "total_bytes", lambda move: size_with_unit(move.total_bytes), is_right=True),
+    Column("DONE", "copied_bytes", lambda move: progress_text(move.share), is_right=True),
+)
 _CSV_COLUMNS: Final = ("topic", "partition", "replicas", "adding", "removing", "copied_bytes", "total_bytes")
 
 
@@ -34,24 +40,19 @@ async def show_reassignments(target: ConnectionConfig, *, as_json: bool, as_csv:
         moves = await fetch_reassignment_progress(admin, target.timeout_s)
         topics = [topic.name for topic in snapshot.topics]
         throttled = await fetch_throttle_status(admin, topics, [broker.id for broker in snapshot.brokers])
-    if as_json:
-        print_json(reassignments_document(moves, throttled))
-        return ExitCode.DONE
-    if as_csv:
-        print_csv(_CSV_COLUMNS, reassignments_document(moves, throttled)["reassignments"])
-    elif moves:
-        titles = ("PARTITION", "ADDING", "REMOVING", "COPIED", "TOTAL", "DONE")
-        print_lines(
-            table_lines(
-                titles, [_reassignment_row(move) for move in moves], right=("COPIED", "TOTAL", "DONE")
-            )
-        )
-    else:
-        print_message("No reassignments are running.")
     unfinished = await unfinished_run_notes(cluster.operator.state_directory, snapshot.cluster_id)
-    for note in (*throttle_notes(throttled, is_moving=bool(moves or unfinished)), *unfinished):
-        print_error(f"note: {safe(note)}")
-    return ExitCode.DONE
+    notes = (*throttle_notes(throttled, is_moving=bool(moves or unfinished)), *unfinished)
+    report = Report(
+        rows=moves,
+        gaps=(),  # The controller lists all reassignments. Sizes and throttles are shown as unknown.
+        document=_reassignment_document,
+        envelope=lambda: {**reassignments_document((), throttled), "reassignments": ROWS},
+        csv_columns=_CSV_COLUMNS,
+        columns=_COLUMNS,
+        text=None if moves else lambda: [fit_text("No reassignments are running.")],
+        notes=[f"note: {safe(note)}" for note in notes],
+    )
+    return print_report(report, as_json=as_json, as_csv=as_csv)
 
 
 def throttle_notes(throttled: ThrottleStatus, *, is_moving: bool) -> Iterator[str]:
@@ -79,30 +80,19 @@ def reassignments_document(
     report are null.
     """
     return {
-        "reassignments": [
-            {
-                "topic": move.topic,
-                "partition": move.partition,
-                "replicas": list(move.replicas),
-                "adding": list(move.adding),
-                "removing": list(move.removing),
-                "copied_bytes": move.copied_bytes,
-                "total_bytes": move.total_bytes,
-            }
-            for move in moves
-        ],
+        "reassignments": [*map(_reassignment_document, moves)],
         "throttles": {str(broker): rate for broker, rate in sorted(throttled.brokers.items())},
         "throttles_not_known": sorted((*throttled.unread, *throttled.down)),
     }
 
 
-def _reassignment_row(move: ReassignmentProgress) -> tuple[str, ...]:
-    """Return the table cells for one running reassignment."""
-    return (
-        safe(f"{move.topic}-{move.partition}"),
-        ids(move.adding),
-        ids(move.removing),
-        size_with_unit(move.copied_bytes),
-        size_with_unit(move.total_bytes),
-        progress_text(move.share),
-    )
+def _reassignment_document(move: ReassignmentProgress) -> dict[str, Any]:
+    return {
+        "topic": move.topic,
+        "partition": move.partition,
+        "replicas": list(move.replicas),
+        "adding": list(move.adding),
+        "removing": list(move.removing),
+        "copied_bytes": move.copied_bytes,
+        "total_bytes": move.total_bytes,
+    }

@@ -9,9 +9,8 @@ from ktui.adapters.acls.queries import fetch_quotas
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.live.oneshot import open_cluster
 from ktui.adapters.polling.scope import BROKERS
-from ktui.tui.cli.csv_output import print_csv
-from ktui.tui.cli.exits import ExitCode
-from ktui.tui.cli.printing import print_json, print_lines
+from ktui.tui.cli.reports.printer import print_report
+from ktui.tui.cli.reports.report import ROWS, Report
 from ktui.tui.cli.text_table import screen_table_lines
 from ktui.tui.views.quotas.rows import QUOTA_COLUMNS, quota_rows
 
@@ -23,13 +22,16 @@ async def list_quotas(target: ConnectionConfig, *, as_json: bool, as_csv: bool =
     async with open_cluster(target, scope=BROKERS) as cluster:
         await cluster.snapshot()
         quotas = await fetch_quotas(cluster.pool, timeout_s=target.timeout_s)
-    if as_json:
-        print_json({"quotas": [quota_document(quota) for quota in quotas]})
-    elif as_csv:
-        print_csv((*_ENTITY_TYPES, "quota", "value"), (row for quota in quotas for row in _csv_rows(quota)))
-    else:
-        print_lines(screen_table_lines(QUOTA_COLUMNS, quota_rows(quotas, lambda _: True)))
-    return ExitCode.DONE
+    report = Report(
+        rows=quotas,
+        gaps=(),
+        document=quota_document,
+        envelope=lambda: {"quotas": ROWS},
+        csv_columns=(*_ENTITY_TYPES, "quota", "value"),
+        csv_rows=_csv_rows,
+        text=lambda: screen_table_lines(QUOTA_COLUMNS, quota_rows(quotas, lambda _: True)),
+    )
+    return print_report(report, as_json=as_json, as_csv=as_csv)
 
 
 def quota_document(quota: Quota) -> dict[str, Any]:

@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from functools import partial
 from itertools import chain, islice
 from typing import Final
 
@@ -25,7 +26,8 @@ _JSON_BATCH: Final = 500
 def print_report(report: Report[R], *, as_json: bool, as_csv: bool) -> ExitCode:
     """Print the rows to standard output and what is missing to standard error, and return the exit code."""
     if as_json:
-        print_lines(_json_pieces(report.envelope(), map(report.document, report.rows)), end="")
+        encode = _ascii_json if report.has_record_data else partial(json.dumps, ensure_ascii=False)
+        print_lines(_json_pieces(report.envelope(), map(report.document, report.rows), encode), end="")
         return report_gaps(report.gaps)
     if not as_csv:
         _print_text(report)
@@ -88,18 +90,24 @@ def _coloured(cell: str | TextRun, is_coloured: bool) -> str:
     return cell if isinstance(cell, str) else colourise(cell.text, cell.tone, is_coloured=is_coloured)
 
 
-def _json_pieces(envelope: Mapping[str, object], rows: Iterator[object]) -> Iterator[str]:
+def _ascii_json(value: object) -> str:
+    return json.dumps(value).replace("\x7f", "\\u007f")
+
+
+def _json_pieces(
+    envelope: Mapping[str, object], rows: Iterator[object], encode: Callable[[object], str]
+) -> Iterator[str]:
     """Yield the pieces of a JSON document on one line, without holding all of its rows in memory."""
     yield "{"
     for position, (name, value) in enumerate(envelope.items()):
         yield f"{', ' * bool(position)}{json.dumps(name)}: "
         if value is not ROWS:
-            yield json.dumps(value, ensure_ascii=False)
+            yield encode(value)
             continue
         yield "["
         separator = ""
         while batch := list(islice(rows, _JSON_BATCH)):
-            yield separator + json.dumps(batch, ensure_ascii=False)[1:-1]
+            yield separator + encode(batch)[1:-1]
             separator = ", "
         yield "]"
     yield "}\n"

@@ -57,3 +57,5 @@ class Report(Generic[R]):
     """The read failures to print with text and CSV, including those that only leave a cell unknown."""
     notes: Sequence[str] = ()
     """The messages to print with text and CSV."""
+    has_record_data: bool = False
+    """Whether the JSON quotes records. It is then ASCII, as in `ktui tail --json`, and cannot control a terminal."""

@@ -25,8 +25,12 @@ async def check(
     references: Sequence[str],
     *,
     as_json: bool,
+    is_new: bool = False,
 ) -> int:
-    """Check a schema file's compatibility with a subject, print the result and return the exit code."""
+    """Check a schema file's compatibility with a subject, print the result and return the exit code.
+
+    An evidently mistyped subject fails the check, unless `is_new` says that it is meant to be new.
+    """
     text = read_text(file)
 
     def run_check() -> SchemaCheck:
@@ -35,23 +39,52 @@ async def check(
         )
 
     outcome = await call_registry(run_check)
+    names = await _list_subjects(registry) if outcome.rule is None and not is_new else ()
+    meant = intended_subjects(subject, names)
+    message = check_result_message(subject, file, outcome)
     if as_json:
-        print_json(outcome_document(subject, outcome))
-    else:
-        print_text((safe(check_result_message(subject, file, outcome)),))
-    if outcome.rule is None and (similar := await _similar_subjects(registry, subject)):
+        print_json(
+            outcome_document(subject, outcome) | ({"compatible": False, "reason": message} if meant else {})
+        )
+    elif not meant:
+        print_text((safe(message),))
+    if meant:
+        advice = "If the subject is new, pass --new-subject."
+        print_error(f"Cannot check {file}: there is no subject {subject}. {did_you_mean(meant)} {advice}")
+        return ExitCode.REFUSED
+    if similar := similar_names(subject, names):
         print_error(safe(f"note: there is no subject {subject}. {did_you_mean(similar)}"))
     return ExitCode.DONE if outcome.broken_with is None else ExitCode.REFUSED
 
 
-async def _similar_subjects(registry: SubjectRegistry, typed: str) -> list[str]:
-    """Return the subjects that the user may have meant, including those of a topic with the typed name."""
+async def _list_subjects(registry: SubjectRegistry) -> Sequence[str]:
+    """Return the names of all subjects, or none if the registry does not list them."""
     try:
-        names = await call_registry(registry.names)
+        return await call_registry(registry.names)
     except AdapterError:
-        return []  # The check itself needs no permission to list subjects.
+        return ()  # The check itself needs no permission to list subjects.
+
+
+def intended_subjects(typed: str, names: Sequence[str]) -> list[str]:
+    """Return the subjects of which a missing one is evidently a misspelling.
+
+    It lacks their `-value` or `-key`, differs only in case, or is one edit away. An edit of a digit does not count,
+    because `orders2-value` is a likely name for a new subject.
+    """
     of_topic = [name for name in (f"{typed}-value", f"{typed}-key") if name in names]
-    return of_topic or similar_names(typed, names)
+    return of_topic or [name for name in names if name != typed and _is_typo(typed.lower(), name.lower())][:2]
+
+
+def _is_typo(typed: str, name: str) -> bool:
+    """Return whether at most one insertion, deletion, replacement or swap separates two names, without a digit."""
+    while typed and name and typed[0] == name[0]:
+        typed = typed[1:]
+        name = name[1:]
+    while typed and name and typed[-1] == name[-1]:
+        typed = typed[:-1]
+        name = name[:-1]
+    is_one_edit = max(len(typed), len(name)) <= 1 or (len(typed) == 2 and typed == name[::-1])
+    return is_one_edit and not any(map(str.isdigit, typed + name))
 
 
 def check_result_message(subject: str, file: str, outcome: SchemaCheck) -> str:

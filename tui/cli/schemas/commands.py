@@ -16,6 +16,7 @@ from ktui.tui.cli.csv_output import csv_option
 from ktui.tui.cli.exits import run_command
 from ktui.tui.cli.help_pages import CommandGroup
 from ktui.tui.cli.options import connection_options
+from ktui.tui.cli.reports.gaps import allow_incomplete_option
 
 if TYPE_CHECKING:
     from ktui.adapters.changes.operation import Operation
@@ -73,6 +74,7 @@ _VERSION = click.IntRange(min=1)
 )
 @_as_json
 @csv_option
+@allow_incomplete_option
 @_registry_options
 def list_subjects(registry: SubjectRegistry, *, is_short: bool, as_json: bool, as_csv: bool) -> None:
     """List subjects with their type, versions, compatibility level and topic."""
@@ -157,7 +159,13 @@ class _CheckCommand(_SchemaChangeCommand):
 
         registry, subject, file = values["registry"], values["subject"], values["file"]
         return await check(
-            registry, subject, file, infer_schema_type(values), values["references"], as_json=given["as_json"]
+            registry,
+            subject,
+            file,
+            infer_schema_type(values),
+            values["references"],
+            as_json=given["as_json"],
+            is_new=given["is_new"],
         )
 
 
@@ -190,8 +198,16 @@ check = _CheckCommand(
     """Check if a schema is compatible with a subject.
 
     The registry runs the check, and nothing is registered. If the schema in FILE is incompatible, the reason is
-    shown and the exit code is 1. Any schema is compatible with a subject that does not exist yet.
+    shown and the exit code is 1. Any schema is compatible with a subject that does not exist yet, but the check
+    fails if its name is evidently a misspelling of another subject.
     """,
+    besides=(
+        click.Option(
+            ["--new-subject", "is_new"],
+            is_flag=True,
+            help="Accept a new subject whose name resembles another.",
+        ),
+    ),
 )
 register = _SchemaChangeCommand(
     "register", "register-schema", "Register a new schema version, if it is compatible."

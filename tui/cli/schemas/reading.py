@@ -24,12 +24,14 @@ from ktui.adapters.schemas.subjects import (
     subject_topic,
 )
 from ktui.tui.cli.colour import colourise, supports_colour
-from ktui.tui.cli.csv_output import print_csv
 from ktui.tui.cli.exits import ExitCode, print_error
 from ktui.tui.cli.fitting.layout import GAP
 from ktui.tui.cli.fitting.width import output_width
 from ktui.tui.cli.output import AsyncStdout
 from ktui.tui.cli.printing import print_json, print_lines, print_text
+from ktui.tui.cli.reports.gaps import report_gaps
+from ktui.tui.cli.reports.printer import print_report
+from ktui.tui.cli.reports.report import ROWS, Report
 from ktui.tui.cli.text_table import row_line
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.tail.json_colours import highlight_json
@@ -47,25 +49,23 @@ async def list_subjects(
 ) -> int:
     """Print the registry's subjects, or only their names if `is_short`, and return the exit code."""
     names = await call_registry(registry.names)
+    gaps: list[str] = []
     if is_short:
-        if as_json:
-            print_json({"subjects": [_name_only_document(name) for name in names]})
-        elif as_csv:
-            print_csv(("subject",), map(_name_only_document, names))
-        else:
-            print_lines(map(safe, names))
-        return ExitCode.DONE
-    failed: list[str] = []
-    subjects = _fetch_subjects(registry, names, failed)
-    if as_json:
-        print_json({"subjects": [document async for document in _subject_documents(subjects)]})
-    elif as_csv:
-        print_csv(_CSV_COLUMNS, [document async for document in _subject_documents(subjects)])
-    else:
-        await _print_rows(names, subjects)
-    for failure in failed:
-        print_error(f"could not read {failure}")
-    return ExitCode.NO_CONNECTION if failed else ExitCode.DONE
+        documents = [*map(_name_only_document, names)]
+    elif as_json or as_csv:
+        documents = [each async for each in _subject_documents(_fetch_subjects(registry, names, gaps))]
+    else:  # Each subject takes several requests, so its row is printed as soon as it arrives.
+        await _print_rows(names, _fetch_subjects(registry, names, gaps))
+        return report_gaps(gaps)
+    report = Report(
+        rows=documents,
+        gaps=gaps,
+        document=dict,
+        envelope=lambda: {"subjects": ROWS},
+        csv_columns=("subject",) if is_short else _CSV_COLUMNS,
+        text=lambda: map(safe, names),
+    )
+    return print_report(report, as_json=as_json, as_csv=as_csv)
 
 
 async def _fetch_subjects(
@@ -95,7 +95,7 @@ async def _fetch_subjects(
             case SchemaSubject():
                 yield name, result
             case RegistryStatusError():
-                failed.append(f"{name}: {result}")
+                failed.append(f"could not read {name}: {result}")
                 yield name, None
             case NotInRegistryError():
                 pass  # The subject was deleted after it was listed.

@@ -82,6 +82,7 @@ def list_topics(target: ConnectionConfig, **given: Any) -> None:
 @click.argument("topics", metavar="TOPIC...", nargs=-1, required=True)
 @_if_exists_option
 @click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")
+@allow_incomplete_option
 @connection_options
 def describe_topics(
     target: ConnectionConfig, topics: tuple[str, ...], *, if_exists: bool, as_json: bool
@@ -97,6 +98,7 @@ def describe_topics(
 @click.argument("name", metavar="TOPIC")
 @click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")
 @csv_option
+@allow_incomplete_option
 @connection_options
 def list_producers(target: ConnectionConfig, name: str, *, as_json: bool, as_csv: bool) -> None:
     """List a topic's producers and their open transactions.
@@ -136,6 +138,7 @@ def list_producers(target: ConnectionConfig, name: str, *, as_json: bool, as_csv
 )
 @click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")
 @csv_option
+@allow_incomplete_option
 @connection_options
 def show_keys(target: ConnectionConfig, name: str, *, schema_registry: str | None, **given: Any) -> None:
     """Show a topic's hot keys, skew, record sizes and tombstones.
@@ -171,6 +174,7 @@ def show_keys(target: ConnectionConfig, name: str, *, schema_registry: str | Non
 )
 @click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")
 @csv_option
+@allow_incomplete_option
 @connection_options
 def show_traffic(
     target: ConnectionConfig, names: tuple[str, ...], *, since: str, step_s: float | None, **given: Any
@@ -200,6 +204,7 @@ def show_traffic(
 )
 @click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")
 @csv_option
+@allow_incomplete_option
 @connection_options
 def review_topics(target: ConnectionConfig, **given: Any) -> None:
     """Find unused topics, topics that do not shrink, and skewed partitions.
@@ -219,6 +224,7 @@ def review_topics(target: ConnectionConfig, **given: Any) -> None:
 @click.argument("patterns", metavar="[PATTERN]...", nargs=-1)
 @source_and_target_options("The first cluster.", "The second cluster.")
 @click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")
+@allow_incomplete_option
 @connection_options
 def diff_topics(
     target: ConnectionConfig, *, patterns: tuple[str, ...], as_json: bool, **profiles: str | None

@@ -23,6 +23,7 @@ from ktui.adapters.topic_users.model import TopicUsers
 from ktui.tui.cli.colour import supports_colour
 from ktui.tui.cli.exits import ExitCode, print_error, print_note
 from ktui.tui.cli.printing import print_json, print_text
+from ktui.tui.cli.reports.gaps import report_gaps
 from ktui.tui.cli.topics.json import describe_document
 from ktui.tui.cli.topics.snapshot import print_caveats, read_snapshot
 from ktui.tui.cli.topics.text import describe_lines
@@ -58,7 +59,12 @@ async def describe_topics(
         _print_descriptions(snapshot, described, dead_letters, users)
     for message in errors:
         print_error(message)
-    return ExitCode.REFUSED if disputed or (missing and not if_exists) else ExitCode.DONE
+    if disputed or (missing and not if_exists):
+        return ExitCode.REFUSED
+    lacks_groups = any(gap.is_failure for found in users.values() for gap in found.gaps)
+    return report_gaps(
+        ["Some consumer groups could not be read, so there may be more consumers."] * lacks_groups
+    )
 
 
 def _disputed_topic_errors(confirmation: Confirmation | None, missing: Iterable[str]) -> dict[str, str]:

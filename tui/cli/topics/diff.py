@@ -13,8 +13,9 @@ from ktui.adapters.common.topic_patterns import matches
 from ktui.adapters.topic_diff.compare import Difference, DifferenceKind, compare_topics, select_topics
 from ktui.adapters.topic_diff.side import Side
 from ktui.adapters.topic_diff.unchecked import Unchecked
-from ktui.tui.cli.exits import ExitCode, print_error, print_note
+from ktui.tui.cli.exits import ExitCode, print_note
 from ktui.tui.cli.printing import print_json, print_lines
+from ktui.tui.cli.reports.gaps import report_gaps
 from ktui.tui.cli.text_table import table_lines
 from ktui.tui.cli.two_clusters import NamedCluster, open_named
 from ktui.tui.text.sanitise import safe
@@ -47,15 +48,12 @@ async def diff_topics(
         print_lines(table_lines(titles, list(map(_row, differences)), essential=titles))
     elif not not_checked:
         print_lines([f"No differences in {counted(len(names), 'topic')}."])
-    for line in () if as_json else not_checked:
-        print_error(f"could not check {line}")
+    code = report_gaps(f"could not check {line}" for line in not_checked)
     if not as_json and _has_renamed_copies(differences, sides[1]):
         print_note(
             "MirrorMaker has renamed its copies. ktui mirror status compares them with their originals."
         )
-    if differences:
-        return ExitCode.UNHEALTHY
-    return ExitCode.NO_CONNECTION if not_checked else ExitCode.DONE
+    return ExitCode.UNHEALTHY if differences else code
 
 
 def _has_renamed_copies(differences: Sequence[Difference], target: Side) -> bool:

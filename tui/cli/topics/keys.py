@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-import json
 import sys
 from base64 import b64encode
 from collections.abc import Iterator, Sequence
+from dataclasses import replace
 from typing import Any, Final, NamedTuple
 
 from ktui.adapters.client.client import KafkaClient
@@ -16,13 +16,12 @@ from ktui.adapters.live.broker_lookup import BrokerLookup, create_broker_lookup
 from ktui.adapters.records.decoding.format_sample import sample_records
 from ktui.adapters.records.key_stats.model import KeyShare, KeyStats, Percentiles, SampleLimits
 from ktui.adapters.records.key_stats.sampler import TIMEOUTS_PER_SAMPLE, sample_keys
-from ktui.tui.cli.csv_output import print_csv
-from ktui.tui.cli.exits import ExitCode, print_note
 from ktui.tui.cli.fitting.width import fit_text, output_width
 from ktui.tui.cli.guarded_clusters import settle_masks
-from ktui.tui.cli.printing import print_lines, print_read_failures
 from ktui.tui.cli.progress_line import ProgressLine
 from ktui.tui.cli.records.decoding import create_decoder
+from ktui.tui.cli.reports.printer import print_report
+from ktui.tui.cli.reports.report import ROWS, Report
 from ktui.tui.cli.text_table import table_lines
 from ktui.tui.text.formats import number, percent
 from ktui.tui.text.key_stats import (
@@ -70,17 +69,21 @@ async def show_keys(
     decoder.samples = sample_records(name, [key.record for key in stats.keys])
     await decoder.prepare(key.record for key in stats.keys[:top])
     keys = [ListedKey(key, decoder.read_part(key.record, RecordPart.KEY)) for key in stats.keys[:top]]
-    if as_json:
-        # As in `ktui tail --json`, the output is ASCII so that keys cannot control a terminal.
-        print_lines((json.dumps(keys_document(stats, keys)).replace("\x7f", "\\u007f"),))
-        return ExitCode.DONE
-    if as_csv:
-        print_csv(_CSV_COLUMNS, map(_key_document, keys))
-        print_note(f"sampled {describe_sample(stats)}" if keys else no_keys_message(stats))
-    else:
-        print_lines(_text_lines(stats, keys))
-    print_read_failures(unread_failures(stats, 0.0))
-    return ExitCode.DONE
+    note = f"sampled {describe_sample(stats)}" if keys else no_keys_message(stats)
+    report = Report(
+        rows=keys,
+        gaps=unread_failures(
+            replace(stats, unread={index: stats.unread[index] for index in stats.failed}), 0.0
+        ),
+        document=_key_document,
+        envelope=lambda: keys_document(stats, ()) | {"keys": ROWS},
+        csv_columns=_CSV_COLUMNS,
+        text=lambda: _text_lines(stats, keys),
+        faults=unread_failures(stats, 0.0),
+        notes=[f"note: {note}"] if as_csv else (),
+        has_record_data=True,
+    )
+    return print_report(report, as_json=as_json, as_csv=as_csv)
 
 
 async def _sample(brokers: BrokerLookup, name: str, limits: SampleLimits) -> KeyStats:

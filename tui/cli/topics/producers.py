@@ -2,22 +2,23 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from typing import Any, Final
 
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.model import BrokerState
 from ktui.adapters.live.oneshot import open_cluster, require_topics
-from ktui.adapters.polling.topic_producers import TopicProducer, TopicProducers, fetch_topic_producers
+from ktui.adapters.polling.topic_producers import TopicProducer, fetch_topic_producers
 from ktui.tui.cli.cluster.status_json import fault_documents, iso_timestamp
-from ktui.tui.cli.csv_output import print_csv
 from ktui.tui.cli.exits import ExitCode, print_error
-from ktui.tui.cli.printing import print_json, print_lines, print_read_failures
-from ktui.tui.cli.text_table import table_lines
+from ktui.tui.cli.reports.printer import print_report
+from ktui.tui.cli.reports.report import ROWS, Column, Report
 from ktui.tui.text.open_transactions import describe_open_offsets
 from ktui.tui.text.sanitise import safe
 
-_TITLES = ("PRODUCER", "EPOCH", "TRANSACTIONAL ID", "PARTITIONS", "LAST WRITE", "OPEN TRANSACTION")
+_NO_PRODUCERS: Final = (
+    "No idempotent producers have written to this topic recently. Brokers do not track other producers."
+)
 _CSV_COLUMNS: Final = (
     "producer_id", "transactional_id", "partition", "epoch", "last_sequence", "last_write", "open_since_offset",
     "transaction_status",
@@ -39,30 +40,26 @@ async def list_producers(target: ConnectionConfig, name: str, *, as_json: bool, 
                 print_error(message)
             return ExitCode.REFUSED
         brokers = [broker.id for broker in snapshot.brokers if broker.state is not BrokerState.MISSING]
-        result = await fetch_topic_producers(cluster.pool, topic, brokers, timeout_s=target.timeout_s)
-    if as_json:
-        print_json(producers_document(name, result))
-        return ExitCode.DONE
-    if as_csv:
-        producers = producers_document(name, result)["producers"]
-        print_csv(_CSV_COLUMNS, (producer | on for producer in producers for on in producer["partitions"]))
-    elif result.producers:
-        print_lines(_producer_table_lines(result))
-    else:
-        print_error(
-            "No idempotent producers have written to this topic recently. Brokers do not track other producers."
+        result = await fetch_topic_producers(
+            cluster.pool, topic, brokers, timeout_s=target.timeout_s, waits_for_leaders=True
         )
-    print_read_failures(result.faults)
-    return ExitCode.DONE
+    report = Report(
+        rows=result.producers,
+        gaps=result.gaps,
+        document=_producer_document,
+        envelope=lambda: {"topic": name, "producers": ROWS, "faults": fault_documents(result.faults)},
+        csv_columns=_CSV_COLUMNS,
+        csv_rows=_csv_rows,
+        columns=_columns(),
+        if_empty="" if result.gaps else _NO_PRODUCERS,
+        faults=result.faults,
+    )
+    return print_report(report, as_json=as_json, as_csv=as_csv)
 
 
-def producers_document(name: str, producers: TopicProducers) -> dict[str, Any]:
-    """Return a topic's producers and any read failures as a JSON document. Unknown values are null."""
-    return {
-        "topic": name,
-        "producers": [_producer_document(producer) for producer in producers.producers],
-        "faults": fault_documents(producers.faults),
-    }
+def _csv_rows(producer: TopicProducer) -> Iterator[dict[str, Any]]:
+    document = _producer_document(producer)
+    return (document | partition for partition in document["partitions"])
 
 
 def _producer_document(producer: TopicProducer) -> dict[str, Any]:
@@ -97,20 +94,19 @@ def _format_timestamp(timestamp_ms: int) -> str | None:
     return None if timestamp_ms < 0 else iso_timestamp(timestamp_ms / 1000)
 
 
-def _producer_table_lines(result: TopicProducers) -> Iterator[str]:
-    """Return the lines of a table with one row per producer."""
-    rows = [
-        (
-            str(producer.id),
-            str(producer.epoch),
-            "-" if producer.transaction is None else safe(producer.transaction.transactional_id),
-            str(len(producer.on)),
-            _format_timestamp(producer.last_write_ms) or "-",
-            format_open_transactions(producer),
-        )
-        for producer in result.producers
-    ]
-    return table_lines(_TITLES, rows, right=("PRODUCER", "EPOCH", "PARTITIONS"))
+def _columns() -> Sequence[Column[TopicProducer]]:
+    return (
+        Column("PRODUCER", "producer_id", lambda row: str(row.id), is_right=True),
+        Column("EPOCH", "epoch", lambda row: str(row.epoch), is_right=True),
+        Column(
+            "TRANSACTIONAL ID",
+            "transactional_id",
+            lambda row: "-" if row.transaction is None else safe(row.transaction.transactional_id),
+        ),
+        Column("PARTITIONS", "partitions", lambda row: str(len(row.on)), is_right=True),
+        Column("LAST WRITE", "last_write", lambda row: _format_timestamp(row.last_write_ms) or "-"),
+        Column("OPEN TRANSACTION", "transaction_state", format_open_transactions),
+    )
 
 
 def format_open_transactions(one: TopicProducer) -> str:

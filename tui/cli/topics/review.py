@@ -16,12 +16,12 @@ from ktui.adapters.review.model import Finding, Skew, TopicReview, Unchecked, re
 from ktui.adapters.review.reviewer import TopicReviewer
 from ktui.tui.cli.cluster.status_json import fault_documents
 from ktui.tui.cli.colour import colourise, supports_colour
-from ktui.tui.cli.csv_output import print_csv
-from ktui.tui.cli.exits import ExitCode, print_error, print_note
+from ktui.tui.cli.exits import ExitCode, print_error
 from ktui.tui.cli.fitting import prose
-from ktui.tui.cli.fitting.width import output_width
-from ktui.tui.cli.printing import print_json, print_read_failures, print_text
+from ktui.tui.cli.fitting.width import fit_text, output_width
 from ktui.tui.cli.progress_line import ProgressLine
+from ktui.tui.cli.reports.printer import print_report
+from ktui.tui.cli.reports.report import ROWS, Report
 from ktui.tui.text.formats import size
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.topic_review import describe_totals, explain
@@ -65,17 +65,20 @@ async def review_topics(
         for pattern in dict.fromkeys(unmatched):
             print_error(f"No topic that you are authorized to describe matches '{safe(pattern)}'.")
         return ExitCode.REFUSED
-    if as_json:
-        print_json(review_document(review, target))
-        return ExitCode.DONE
-    if as_csv:
-        print_csv(_CSV_COLUMNS, (_finding_document(finding, review, target) for finding in review.findings))
-    else:
-        print_text(_text_lines(review, target))
-    for note in _unknown_notes(review):
-        print_note(note)
-    print_read_failures(review.faults)
-    return ExitCode.DONE
+    return print_report(_report(review, target), as_json=as_json, as_csv=as_csv)
+
+
+def _report(review: TopicReview, target: ConnectionConfig) -> Report[Finding]:
+    return Report(
+        rows=review.findings,
+        gaps=review.gaps,
+        document=lambda finding: _finding_document(finding, review, target),
+        envelope=lambda: review_document(review, target) | {"findings": ROWS},
+        csv_columns=_CSV_COLUMNS,
+        text=lambda: map(fit_text, _text_lines(review, target)),
+        faults=review.faults,
+        notes=[f"note: {note}" for note in _unknown_notes(review)],
+    )
 
 
 def review_document(review: TopicReview, target: ConnectionConfig) -> dict[str, Any]:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import shutil
 import sys
 import time
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from datetime import UTC
 from typing import Any, Final
 
@@ -21,10 +21,10 @@ from ktui.adapters.parsing.timestamps import format_timestamp_ms, iso_utc, parse
 from ktui.adapters.rates.past.history import TrafficHistory, TrafficQuery
 from ktui.adapters.rates.past.model import Doubt, PastTraffic, TrafficSeries, TrafficStep, step_boundaries
 from ktui.past_rate import PastEstimate
-from ktui.tui.cli.csv_output import print_csv
-from ktui.tui.cli.exits import ExitCode, print_note
-from ktui.tui.cli.printing import print_json, print_text
+from ktui.tui.cli.fitting.width import fit_text
 from ktui.tui.cli.progress_line import ProgressLine
+from ktui.tui.cli.reports.printer import print_report
+from ktui.tui.cli.reports.report import ROWS, Report
 from ktui.tui.text.formats import rate
 from ktui.tui.text.past_traffic import traffic_notes
 from ktui.tui.text.sanitise import safe
@@ -77,19 +77,22 @@ async def show_traffic(
     """Read and print the past traffic of topics, and return the exit code. Raises AdapterError."""
     past = await _read(target, names, since_ms, step_ms)
     topics = {str(name): series for name, series in past.series.items()}
-    documents = [_topic_document(name, series, step_ms) for name, series in topics.items()]
-    if as_json:
-        print_json({"step_ms": step_ms, "topics": documents})
-    elif as_csv:
-        _print_csv(documents)
-    else:
-        for name, series in topics.items():
-            print_text(_text_lines(name, series, step_ms))
-        print_text(("Counts are offsets by record timestamp, and include transaction markers.",))
-    is_unread = all(
-        step.messages is None and step.doubts & Doubt.UNREAD for one in topics.values() for step in one.steps
+    notes = [f"note: {name}: {note}" for name, series in topics.items() for note in traffic_notes(series)]
+    report = Report(
+        rows=[_topic_document(name, series, step_ms) for name, series in topics.items()],
+        gaps=[
+            f"The counts of {name} may be low, because some of its partitions could not be read."
+            for name, series in topics.items()
+            if series.doubts & Doubt.UNREAD
+        ],
+        document=dict,
+        envelope=lambda: {"step_ms": step_ms, "topics": ROWS},
+        csv_columns=_CSV_COLUMNS,
+        csv_rows=_csv_rows,
+        text=lambda: map(fit_text, _all_lines(topics, step_ms)),
+        notes=notes if as_csv else (),  # The text has them below each chart.
     )
-    return ExitCode.NO_CONNECTION if is_unread else ExitCode.DONE
+    return print_report(report, as_json=as_json, as_csv=as_csv)
 
 
 async def _read(target: ConnectionConfig, names: Sequence[str], since_ms: int, step_ms: int) -> PastTraffic:
@@ -129,16 +132,15 @@ def _topic_document(name: str, series: TrafficSeries, step_ms: int) -> Json:
     return {"topic": name, "points": points, "notes": traffic_notes(series)}
 
 
-def _print_csv(documents: Sequence[Json]) -> None:
-    rows = (
-        {"topic": document["topic"], "start": iso_utc(point["start_ms"]), **point}
-        for document in documents
-        for point in document["points"]
-    )
-    print_csv(_CSV_COLUMNS, rows)
-    for document in documents:
-        for note in document["notes"]:
-            print_note(safe(f"{document['topic']}: {note}"))
+def _csv_rows(document: Json) -> Iterator[Json]:
+    for point in document["points"]:
+        yield {"topic": document["topic"], "start": iso_utc(point["start_ms"]), **point}
+
+
+def _all_lines(topics: Mapping[str, TrafficSeries], step_ms: int) -> Iterator[str]:
+    for name, series in topics.items():
+        yield from _text_lines(name, series, step_ms)
+    yield "Counts are offsets by record timestamp, and include transaction markers."
 
 
 def _text_lines(name: str, series: TrafficSeries, step_ms: int) -> Iterator[str]:

@@ -12,6 +12,7 @@ from ktui.tui.cli.csv_output import csv_option
 from ktui.tui.cli.exits import run_command
 from ktui.tui.cli.help_pages import CommandGroup
 from ktui.tui.cli.options import connection_options, require_address
+from ktui.tui.cli.reports.gaps import allow_incomplete_option
 
 
 @click.group(cls=CommandGroup)
@@ -24,6 +25,7 @@ def transaction() -> None:
 @click.option("--hanging", "only_hanging", is_flag=True, help="List only hanging transactions.")
 @click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")
 @csv_option
+@allow_incomplete_option
 @connection_options
 def list_transactions(target: ConnectionConfig, **given: Any) -> None:
     """List open transactions, with a verdict for each.

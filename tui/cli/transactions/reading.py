@@ -18,17 +18,23 @@ from ktui.adapters.transactions.model import PartitionTransaction, TransactionsS
 from ktui.adapters.transactions.poller import TransactionPoller
 from ktui.adapters.transactions.verdict import TransactionStatus
 from ktui.tui.cli.cluster.status_json import fault_documents, iso_timestamp
-from ktui.tui.cli.csv_output import print_csv
-from ktui.tui.cli.exits import ExitCode, print_error, print_note
-from ktui.tui.cli.printing import print_json, print_lines, print_read_failures
-from ktui.tui.cli.text_table import table_lines
+from ktui.tui.cli.exits import ExitCode, print_error
+from ktui.tui.cli.reports.printer import print_report
+from ktui.tui.cli.reports.report import ROWS, Column, Report
 from ktui.tui.text.formats import number
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.transactions import abort_command, format_groups, format_transactional_id, verdict_reason
 
-_TITLES: Final = (
-    "TOPIC", "PARTITION", "START OFFSET", "HELD BACK", "PRODUCER", "TRANSACTIONAL ID", "WAITING GROUPS", "VERDICT",
-)  # fmt: skip
+_COLUMNS: Final[Sequence[Column[PartitionTransaction]]] = (
+    Column("TOPIC", "topic", lambda row: safe(row.topic)),
+    Column("PARTITION", "partition", lambda row: str(row.partition), is_right=True),
+    Column("START OFFSET", "start_offset", lambda row: _exact(row.start_offset), is_right=True),
+    Column("HELD BACK", "held_back", lambda row: number(row.held_back), is_right=True),
+    Column("PRODUCER", "producer_id", lambda row: _exact(row.producer_id), is_right=True),
+    Column("TRANSACTIONAL ID", "transactional_id", format_transactional_id),
+    Column("WAITING GROUPS", "groups", lambda row: format_groups(row.groups)),
+    Column("VERDICT", "verdict", lambda row: str(row.status)),
+)
 _CSV_COLUMNS: Final = (
     "topic", "partition", "producer_id", "start_offset", "transactional_id", "verdict", "reason", "held_back",
     "groups", "started",
@@ -50,28 +56,35 @@ async def list_transactions(
                 print_error(message)
             return _UNDETERMINED  # Exit code 1 would report a hanging transaction.
         scan = await _scan(cluster, snapshot, topics)
-    hanging, unknown = (
-        scan.with_status(TransactionStatus.HANGING),
-        scan.with_status(TransactionStatus.UNKNOWN),
+    code = print_report(_report(scan, only_hanging=only_hanging), as_json=as_json, as_csv=as_csv)
+    return ExitCode.UNHEALTHY if scan.with_status(TransactionStatus.HANGING) else code
+
+
+def _report(scan: TransactionsSnapshot, *, only_hanging: bool) -> Report[PartitionTransaction]:
+    """Return the report. An unknown verdict is a gap, because that transaction may be hanging."""
+    hanging = scan.with_status(TransactionStatus.HANGING)
+    unknown = scan.with_status(TransactionStatus.UNKNOWN)
+    is_complete = not (scan.faults or unknown)
+    where = "" if is_complete else " among those that could be checked"
+    failures = [fault for fault in scan.faults if (fault.what, fault.where) != HIDDEN_TOPICS]
+    return Report(
+        rows=hanging if only_hanging else scan.transactions,
+        gaps=[*failures, *_unknown_verdicts(unknown)],
+        document=transaction_document,
+        envelope=lambda: {
+            "complete": is_complete,
+            "transactions": ROWS,
+            "faults": fault_documents(scan.faults),
+        },
+        csv_columns=_CSV_COLUMNS,
+        columns=_COLUMNS,
+        if_empty=f"No {'hanging' if only_hanging else 'open'} transactions were found{where}.",
+        faults=scan.faults,
+        notes=[
+            f"note: to abort: {abort_command(each.topic, each.partition, each.start_offset)}"
+            for each in hanging[:_MAX_NOTES]
+        ],
     )
-    listed, is_complete = hanging if only_hanging else scan.transactions, not (scan.faults or unknown)
-    if as_json:
-        documents = list(map(transaction_document, listed))
-        print_json(
-            {"complete": is_complete, "transactions": documents, "faults": fault_documents(scan.faults)}
-        )
-    else:
-        if as_csv:
-            print_csv(_CSV_COLUMNS, map(transaction_document, listed))
-        elif listed:
-            print_lines(_table_lines(listed))
-        else:
-            where = "" if is_complete else " among those that could be checked"
-            print_error(f"No {'hanging' if only_hanging else 'open'} transactions were found{where}.")
-        for note in _notes(hanging, unknown):
-            print_note(note)
-        print_read_failures(scan.faults)
-    return ExitCode.UNHEALTHY if hanging else ExitCode.DONE if is_complete else _UNDETERMINED
 
 
 async def _scan(
@@ -113,27 +126,12 @@ def transaction_document(transaction: PartitionTransaction) -> dict[str, Any]:
     }
 
 
-def _table_lines(transactions: Sequence[PartitionTransaction]) -> Iterator[str]:
-    """Return the lines of a table with one row per transaction and partition. Offsets can be pasted as they are."""
-    rows = [
-        (
-            safe(transaction.topic),
-            str(transaction.partition),
-            "?" if transaction.start_offset is None else str(transaction.start_offset),
-            number(transaction.held_back),
-            "?" if transaction.producer_id is None else str(transaction.producer_id),
-            format_transactional_id(transaction),
-            format_groups(transaction.groups),
-            str(transaction.status),
-        )
-        for transaction in transactions
-    ]
-    return table_lines(_TITLES, rows, right=_TITLES[1:5])
+def _exact(value: int | None) -> str:
+    """Format an offset or ID without separators, so that it can be pasted."""
+    return "?" if value is None else str(value)
 
 
-def _notes(hanging: Sequence[PartitionTransaction], unknown: Sequence[PartitionTransaction]) -> Iterator[str]:
-    """Yield the abort command for the first few hanging transactions, and the reasons for unknown verdicts."""
-    for transaction in hanging[:_MAX_NOTES]:
-        yield f"to abort: {abort_command(transaction.topic, transaction.partition, transaction.start_offset)}"
+def _unknown_verdicts(unknown: Sequence[PartitionTransaction]) -> Iterator[str]:
+    """Yield the most common reasons for unknown verdicts."""
     for reason, count in Counter(map(verdict_reason, unknown)).most_common(_MAX_NOTES):
-        yield f"{counted(count, 'unknown verdict')}: {reason}"
+        yield f"note: {counted(count, 'unknown verdict')}: {reason}"

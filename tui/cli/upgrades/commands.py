@@ -10,6 +10,7 @@ from ktui.tui.cli.exits import run_command
 from ktui.tui.cli.help_pages import CommandGroup
 from ktui.tui.cli.options import connection_options, require_address
 from ktui.tui.cli.repeated_options import StrictCommand
+from ktui.tui.cli.reports.gaps import allow_incomplete_option
 
 
 @click.group(cls=CommandGroup)
@@ -42,6 +43,7 @@ def check(target: ConnectionConfig, *, version: str | None, as_json: bool) -> No
 
 @upgrade.command(cls=StrictCommand)
 @click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")
+@allow_incomplete_option
 @connection_options
 def features(target: ConnectionConfig, *, as_json: bool) -> None:
     """Show each node's supported and finalized feature levels.

@@ -19,6 +19,7 @@ from ktui.adapters.upgrades.facts import Evidence
 from ktui.adapters.upgrades.levels import Release
 from ktui.tui.cli.exits import ExitCode, print_error, print_note, write_error
 from ktui.tui.cli.printing import print_json, print_lines, print_text
+from ktui.tui.cli.reports.gaps import report_gaps
 from ktui.tui.cli.upgrades.text import feature_lines, features_document, report_document, report_lines
 
 _EXIT_CODES: Final = {True: ExitCode.DONE, False: ExitCode.UNHEALTHY, None: ExitCode.NO_CONNECTION}
@@ -56,16 +57,14 @@ async def show_features(target: ConnectionConfig, *, as_json: bool) -> int:
         print_json(features_document(facts))
     else:
         print_lines(feature_lines(facts))
-    for broker in sorted(facts.fenced_brokers):
-        print_note(f"broker {broker} is registered but down")
     for controller in sorted(facts.unreachable_voters):
         print_note(f"cannot connect to controller {controller}")
     if Evidence.QUORUM in facts.gaps:
         print_note(f"controllers may be missing: {facts.gaps[Evidence.QUORUM]}")
+    gaps = [f"broker {broker} is registered but down" for broker in sorted(facts.fenced_brokers)]
     if Evidence.NODES in facts.gaps:
-        print_error(facts.gaps[Evidence.NODES])
-        return ExitCode.NO_CONNECTION
-    return ExitCode.DONE
+        gaps.append(facts.gaps[Evidence.NODES])
+    return report_gaps(gaps)
 
 
 @contextmanager

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from typing import Any
 
 from ktui.adapters.acls.model import ScramUser
@@ -9,9 +10,8 @@ from ktui.adapters.acls.queries import fetch_users
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.live.oneshot import open_cluster
 from ktui.adapters.polling.scope import BROKERS
-from ktui.tui.cli.csv_output import print_csv
-from ktui.tui.cli.exits import ExitCode
-from ktui.tui.cli.printing import print_json, print_lines
+from ktui.tui.cli.reports.printer import print_report
+from ktui.tui.cli.reports.report import ROWS, Report
 from ktui.tui.cli.text_table import screen_table_lines
 from ktui.tui.views.users.rows import USER_COLUMNS, user_rows
 
@@ -21,18 +21,21 @@ async def list_users(target: ConnectionConfig, *, as_json: bool, as_csv: bool = 
     async with open_cluster(target, scope=BROKERS) as cluster:
         await cluster.snapshot()
         users = await fetch_users(cluster.pool, timeout_s=target.timeout_s)
-    if as_json:
-        print_json({"users": [user_document(user) for user in users]})
-    elif as_csv:
-        credentials = (
-            {"name": user.name, "mechanism": mechanism, "iterations": iterations}
-            for user in users
-            for mechanism, iterations in sorted(user.mechanisms.items())
-        )
-        print_csv(("name", "mechanism", "iterations"), credentials)
-    else:
-        print_lines(screen_table_lines(USER_COLUMNS, user_rows(users, lambda _: True)))
-    return ExitCode.DONE
+    report = Report(
+        rows=users,
+        gaps=(),
+        document=user_document,
+        envelope=lambda: {"users": ROWS},
+        csv_columns=("name", "mechanism", "iterations"),
+        csv_rows=_csv_rows,
+        text=lambda: screen_table_lines(USER_COLUMNS, user_rows(users, lambda _: True)),
+    )
+    return print_report(report, as_json=as_json, as_csv=as_csv)
+
+
+def _csv_rows(user: ScramUser) -> Iterator[dict[str, Any]]:
+    for mechanism, iterations in sorted(user.mechanisms.items()):
+        yield {"name": user.name, "mechanism": mechanism, "iterations": iterations}
 
 
 def user_document(user: ScramUser) -> dict[str, Any]:

@@ -8,12 +8,15 @@ import pytest
 
 from ktui.adapters.cluster.model import (
     CLUSTER_MISMATCH,
+    NEVER_REACHED,
     NO_BROKER,
+    VERSIONS,
     BrokerState,
     ClusterSnapshot,
     ReadFailure,
 )
-from ktui.adapters.groups.snapshot import EMPTY_GROUPS
+from ktui.adapters.common.errors import FailureKind
+from ktui.adapters.groups.snapshot import EMPTY_GROUPS, GroupsSnapshot
 from ktui.adapters.live.problem_detector import ProblemDetector
 from ktui.adapters.problems.limits import ProblemLimits
 from ktui.tui.cli.cluster.status_check import StatusReport
@@ -81,3 +84,44 @@ def test_status_says_that_health_could_not_be_confirmed_if_essential_data_is_mis
 def test_status_exits_2_on_a_cluster_id_mismatch() -> None:
     fault = ReadFailure(CLUSTER_MISMATCH, "host:9092", "belongs to cluster b, not a", NOW)
     assert status_exit_code(replace(small(), faults=(fault,))) == 2
+
+
+@pytest.mark.parametrize(
+    ("what", "kind", "code"),
+    [
+        ("groups", FailureKind.TIMEOUT, 2),
+        ("some groups", FailureKind.OTHER, 2),
+        ("list of groups", FailureKind.DENIED, 0),
+        ("list of groups", FailureKind.UNSUPPORTED, 0),
+        ("lag", None, 0),
+    ],
+)
+def test_status_exits_2_if_a_coordinator_fails_but_not_if_it_denies_a_read(
+    what: str, kind: FailureKind | None, code: int
+) -> None:
+    groups = GroupsSnapshot(faults=(ReadFailure(what, "broker 1", "no response", NOW, kind=kind),))
+    assert report_for(small())._replace(groups=groups).code(is_strict=False) == code
+
+
+@pytest.mark.parametrize(
+    ("silent", "ignore", "faults", "code"),
+    [
+        pytest.param(3, "", (), 2, id="with replicas"),
+        pytest.param(4, "", (), 0, id="without replicas"),
+        pytest.param(3, "broker-not-responding:3", (), 0, id="ignored"),
+        pytest.param(
+            3, "", (ReadFailure(NEVER_REACHED, "broker 3", "unknown host", NOW),), 0, id="never reached"
+        ),
+        pytest.param(
+            None, "", (ReadFailure(VERSIONS, "broker 3", "no response yet", NOW),), 0, id="short pause"
+        ),
+    ],
+)
+def test_status_exits_2_if_a_broker_with_replicas_has_stopped_responding(
+    silent: int | None, ignore: str, faults: tuple[ReadFailure, ...], code: int
+) -> None:
+    brokers = tuple(
+        replace(each, silent_since=NOW - 5) if each.id == silent else each for each in (*UP, broker(4))
+    )
+    snapshot = replace(kraft([topic("orders")], brokers=brokers), faults=faults)
+    assert report_for(snapshot, ignore).code(is_strict=False) == code

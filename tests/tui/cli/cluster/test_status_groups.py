@@ -80,7 +80,7 @@ async def test_group_that_makes_no_progress_is_reported_as_stuck_only_if_it_has_
     async with running(coordinator):
         brokers = {1: coordinator.address}
         pool, snapshot = pool_of(brokers), snapshot_of(brokers)
-        cluster: Any = SimpleNamespace(pool=pool, target=SimpleNamespace(timeout_s=5.0))
+        cluster: Any = SimpleNamespace(pool=pool, target=SimpleNamespace(timeout_s=5.0, name=None))
         seen = await check_groups(cluster, snapshot, 0.5)
         await pool.close()
     problems = ProblemDetector().check(snapshot, seen, now=NOW)
@@ -106,7 +106,7 @@ async def test_group_that_stopped_minutes_before_the_check_is_listed(
     async with running(coordinator):
         brokers = {1: coordinator.address}
         pool, snapshot = pool_of(brokers), snapshot_of(brokers)
-        cluster: Any = SimpleNamespace(pool=pool, target=SimpleNamespace(timeout_s=5.0))
+        cluster: Any = SimpleNamespace(pool=pool, target=SimpleNamespace(timeout_s=5.0, name=None))
         seen = await check_groups(cluster, snapshot)
         await pool.close()
     problems = ProblemDetector().check(snapshot, seen, now=NOW).problems

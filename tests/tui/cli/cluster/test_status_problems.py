@@ -1,4 +1,4 @@
-"""`ktui status` lists problems first, and `--strict` exits 1 for any critical problem."""
+"""`ktui status` lists problems first, and exits 1 for any critical problem."""
 
 from __future__ import annotations
 
@@ -74,7 +74,7 @@ def test_failed_log_directory_is_named() -> None:
 
 @pytest.fixture
 def failed_disk(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Simulate a critical problem that does not affect the default exit code."""
+    """Simulate a critical problem that leaves all partitions healthy."""
     lost = DiskSizes(1, {}, {1: (LogDirUsage("/a", "KafkaStorageException", None, None),)})
     cluster = SimpleNamespace(connection_error=None)
 
@@ -89,6 +89,7 @@ def failed_disk(monkeypatch: pytest.MonkeyPatch) -> None:
         yield cluster
 
     cluster.check_ensemble, cluster.has_checked_ensemble = AsyncMock(), False
+    cluster.with_migration = with_reachability
     cluster.preliminary_snapshot = AsyncMock(return_value=None)
     cluster.snapshot, cluster.with_reachability, cluster.with_internal_topics = (
         snapshot,
@@ -99,9 +100,9 @@ def failed_disk(monkeypatch: pytest.MonkeyPatch) -> None:
 
 
 @pytest.mark.usefixtures("failed_disk")
-async def test_status_strict_exits_1_for_any_critical_problem(capsys: pytest.CaptureFixture[str]) -> None:
+async def test_status_exits_1_for_any_critical_problem(capsys: pytest.CaptureFixture[str]) -> None:
     target = ConnectionConfig()
-    assert await _run_status(target, as_json=True, limit=None, watch_s=None) == 0
+    assert await _run_status(target, as_json=True, limit=None, watch_s=None) == 1
     document = json.loads(capsys.readouterr().out)
     assert [(each["key"], each["severity"]) for each in document["wrong"]] == [
         ("log-directory-failed:1:/a", "red")
@@ -141,26 +142,9 @@ async def test_status_monitors_consumer_groups_for_the_duration_given_in_the_gro
         return EMPTY_GROUPS
 
     monkeypatch.setattr(status_groups, "check_groups", fake_check_groups)
-    assert await _run_status(ConnectionConfig(), as_json=True, limit=None, watch_s=None, groups_s=45.0) == 0
+    assert await _run_status(ConnectionConfig(), as_json=True, limit=None, watch_s=None, groups_s=45.0) == 1
     assert json.loads(capsys.readouterr().out)["not_looked_at"] == ["connectors"]
     assert durations_s == [45.0]
-
-
-@pytest.mark.usefixtures("failed_disk")
-@pytest.mark.parametrize(("what", "code"), [("groups", 2), ("lag", 0)])
-async def test_status_strict_exits_2_when_groups_cannot_be_listed(
-    monkeypatch: pytest.MonkeyPatch, what: str, code: int
-) -> None:
-    """This does not apply to groups that the principal may not describe, which is a permanent condition."""
-
-    async def fake_check_groups(*_: object) -> GroupsSnapshot:
-        return GroupsSnapshot(faults=(ReadFailure(what, "broker 1", "no answer", NOW),))
-
-    monkeypatch.setattr(status_groups, "check_groups", fake_check_groups)
-    monkeypatch.setattr(ProblemsSnapshot, "has_red", False)
-    for is_strict, expected in ((True, code), (False, 0)):
-        given = {"as_json": True, "limit": None, "watch_s": None, "groups_s": 1.0}
-        assert await _run_status(ConnectionConfig(), **given, is_strict=is_strict) == expected
 
 
 @pytest.mark.parametrize(

@@ -89,7 +89,7 @@ async def test_full_disks_are_reported_if_brokers_report_disk_usage(
     red = [each["key"] for each in document["wrong"] if each["severity"] == "red"]
     assert red == [f"disk-full:{broker}:/data" for broker in (1, 2, 3)]
     assert text.startswith("3 problems, worst first")
-    assert (code, document["not_looked_at"]) == (ExitCode.DONE, ["groups", "connectors"])
+    assert (code, document["not_looked_at"]) == (ExitCode.UNHEALTHY, ["groups", "connectors"])
     assert unknown["not_looked_at"] == ["groups", "connectors", "disks"]
 
 

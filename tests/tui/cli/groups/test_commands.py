@@ -34,7 +34,8 @@ class Reader:
     unloaded: frozenset[str] = frozenset()
     watched_s: float | None = None
 
-    def __init__(self, pool: object, snapshot: object, *, timeout_s: float, **_: object) -> None: ...
+    def __init__(self, pool: object, snapshot: object, *, timeout_s: float, **_: object) -> None:
+        self.unread: dict[str, ReadFailure] = {}
 
     async def list_patiently(self) -> dict[str, GroupListing]:
         return dict(self.known)
@@ -42,7 +43,7 @@ class Reader:
     async def search(self, names: Sequence[str]) -> ListedGroups:
         return ListedGroups(self.known, {}, Coverage(), frozenset(), self.unloaded)
 
-    async def details(
+    async def details_patiently(
         self, groups: Sequence[GroupListing], *, over_s: float | None = None
     ) -> dict[str, GroupDetail]:
         Reader.watched_s = over_s
@@ -117,7 +118,7 @@ async def test_group_describe_does_not_call_a_group_missing_while_its_coordinato
     monkeypatch.setattr(Reader, "unloaded", frozenset({"late"}))
     message = "cannot read group late: its coordinator is still loading or moving"
     assert await describe_groups(ConnectionConfig(), ["billing", "late"], over_s=None, as_json=False) == 2
-    assert capsys.readouterr().err == f"ktui: {message} (try again, or raise --timeout)\n"
+    assert capsys.readouterr().err.startswith(f"ktui: {message} (try again, or raise --timeout)\n")
     with pytest.raises(NoResponseError, match=message):
         await describe_groups(ConnectionConfig(), ["late"], over_s=None, as_json=False)
 
@@ -159,12 +160,12 @@ async def test_group_list_reports_lost_records_outside_the_table(
     capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch, as_csv: bool
 ) -> None:
     async def list_with(lost: int) -> tuple[str, str]:
-        async def details(*_: object, **__: object) -> dict[str, GroupDetail]:
+        async def details_patiently(*_: object, **__: object) -> dict[str, GroupDetail]:
             return {
                 "billing": detail("billing", part(0, 3, 50, lag=0, lost=lost), part(1, 5, None, lost=None))
             }
 
-        monkeypatch.setattr(Reader, "details", details)
+        monkeypatch.setattr(Reader, "details_patiently", details_patiently)
         await list_groups(ConnectionConfig(), with_lag=True, as_json=False, as_csv=as_csv)
         return capsys.readouterr()
 
@@ -181,11 +182,11 @@ async def test_group_lag_is_unknown_if_a_committed_offset_is_beyond_the_log_end(
     async def search(self, names: Sequence[str]) -> ListedGroups:
         return ListedGroups(self.known, {}, Coverage(), frozenset(), self.unloaded)
 
-    async def details(*_: object, **__: object) -> dict[str, GroupDetail]:
+    async def details_patiently(*_: object, **__: object) -> dict[str, GroupDetail]:
         return {"lost": LOST}
 
     monkeypatch.setattr(Reader, "known", {"lost": listed("lost", "Empty")})
-    monkeypatch.setattr(Reader, "details", details)
+    monkeypatch.setattr(Reader, "details_patiently", details_patiently)
     await describe_groups(ConnectionConfig(), ["lost"], over_s=None, as_json=True)
     (described,) = document(capsys)["groups"]
     assert (described["lag"], described["status"]) == (None, "BEYOND END")
@@ -213,10 +214,10 @@ async def test_group_describe_exits_1_with_unknown_lag_if_acls_hide_a_consumed_t
     async def search(self, names: Sequence[str]) -> ListedGroups:
         return ListedGroups(self.known, {}, Coverage(), frozenset(), self.unloaded)
 
-    async def details(*_: object, **__: object) -> dict[str, GroupDetail]:
+    async def details_patiently(*_: object, **__: object) -> dict[str, GroupDetail]:
         return {"billing": seen}
 
-    monkeypatch.setattr(Reader, "details", details)
+    monkeypatch.setattr(Reader, "details_patiently", details_patiently)
     assert await describe_groups(ConnectionConfig(), ["billing"], over_s=None, as_json=True) == 1
     (described,) = document(capsys)["groups"]
     assert (described["lag"], described["lost"], described["behind_s"], described["reason"]) == (

@@ -150,10 +150,8 @@ def test_schema_list_shows_all_subjects_even_if_reading_one_returns_http_403(stu
         ["AVRO", "1-2", "FULL", "orders"],
         ["?", "?", "?"],
     ]
-    assert (done.returncode, done.stderr) == (
-        2,
-        "ktui: could not read shop.Item: the registry returned HTTP 403\n",
-    )
+    assert done.returncode == 2
+    assert done.stderr.startswith("ktui: could not read shop.Item: the registry returned HTTP 403\n")
 
 
 def test_schema_list_shows_all_subjects_even_if_a_name_with_a_slash_returns_http_404(
@@ -262,10 +260,17 @@ def test_avro_schema_in_a_json_file_is_registered_as_avro(tmp_path: Path) -> Non
 
 
 @pytest.mark.parametrize(("typed", "may_list"), [("orders", True), ("order-value", True), ("orders", False)])
-def test_schema_check_suggests_a_similar_subject(stub, tmp_path, typed, may_list) -> None:
+def test_schema_check_fails_for_a_mistyped_subject(stub, tmp_path, typed, may_list) -> None:
     (file := tmp_path / "order.avsc").write_text(json.dumps(order()))
     if not may_list:
         stub.responses["/subjects"] = 403
     done = run(stub, "check", typed, str(file), "--json")
-    assert (done.returncode, json.loads(done.stdout)["checked"]) == (0, False)
+    document = json.loads(done.stdout)
+    assert (done.returncode, document["checked"], document["compatible"]) == (
+        int(may_list),
+        False,
+        not may_list,
+    )
     assert ("'orders-value'" in done.stderr) is may_list
+    if typed == "order-value":
+        assert run(stub, "check", typed, str(file), "--new-subject").returncode == 0
