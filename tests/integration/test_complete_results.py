@@ -6,6 +6,7 @@ import json
 import struct
 from collections.abc import Iterator, Mapping
 from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
 from typing import Any, Final, NamedTuple
 
 import pytest
@@ -13,9 +14,11 @@ from confluent_kafka import Producer
 
 from ktui.adapters.groups.history.offsets_topic import OFFSETS
 from ktui.adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSpec
+from tests.integration.acl_grants import PRINCIPAL
 from tests.integration.authorizers import AUTHORIZERS, KINDS
 from tests.integration.offset_commits import commit
 from tests.integration.real import Real
+from tests.integration.secured import PLAINTEXT, Secured
 from tests.support.clients.dead_letters import Written, connect_headers, write
 from tests.support.clients.independent import wait_until
 from tests.support.clusters.factory import LONG_TIMEOUTS, running_sandbox
@@ -188,3 +191,19 @@ def test_read_commands_print_all_rows_or_fail_while_a_broker_hangs_or_a_coordina
                 "the other brokers have taken over",
             )
             check(walk(real, 1), healthy)
+
+
+def test_no_read_command_exits_2_on_a_fresh_broker_or_with_the_acls_of_a_consumer(secured: Secured) -> None:
+    for topic in ("orders", "orders.dlq", "hidden"):
+        secured.client.create(topic, 1, 1)
+
+    def incomplete(listener: str, config: Path | None) -> dict[str, str]:
+        results = {command: secured.ktui(listener, config, *command.split()) for command in READS}
+        return {command: done.stderr for command, done in results.items() if done.returncode == 2}
+
+    assert incomplete(PLAINTEXT, None) == {}
+    scope = ("--topic", "orders", "--group", "group-", "--resource-pattern-type", "prefixed")
+    secured.done(PLAINTEXT, None, "acl", "create", "--allow-principal", PRINCIPAL, "--consumer", *scope)
+    for group in ("group-0", "hidden"):
+        commit(secured.sandbox, group, "orders", {0: 0})
+    assert incomplete("SASL", secured.way("guest")) == {}

@@ -28,6 +28,7 @@ from tests.adapters.groups.coordinators import (
     pool_of,
     snapshot_of,
 )
+from tests.support.clusters.coordinator_cluster import CoordinatorCluster
 from tests.support.patience import PATIENCE_S
 
 
@@ -133,3 +134,22 @@ async def test_lag_is_read_from_the_new_leader_when_the_cached_leader_is_outdate
     assert details["billing"].lag == 0 + 1 + 2
     assert JobKind.ENDS not in {fault.what for fault in reader.faults}
     assert cluster.receivers(ApiKey.LIST_OFFSETS).count(3) == 2
+
+
+@pytest.mark.parametrize("finishes", [True, False])
+async def test_details_wait_for_a_coordinator_that_has_started_to_load(finishes: bool) -> None:
+    cluster = CoordinatorCluster()
+    cluster.groups = {"billing": {}}
+    owner = cluster.unload("billing")
+    cluster.load("billing", owner)
+    cluster.loading.add(owner)
+    if finishes:
+        asyncio.get_running_loop().call_later(1.5, cluster.loading.clear)
+    reader = GroupReader(cluster.pool, snapshot_of({}), timeout_s=5)
+    details = await reader.details_patiently(
+        [GroupListing("billing", owner, GroupType.CLASSIC, "consumer", "Empty")]
+    )
+    assert (details["billing"].seen is not None, [*reader.unread]) == (
+        finishes,
+        [] if finishes else ["billing"],
+    )

@@ -101,6 +101,7 @@ async def test_producer_listing_omits_only_the_partitions_of_an_unresponsive_lea
         ("orders, broker 2", "did not answer in 5 s")
     ] * 2
     assert [fault.what for fault in result.faults] == ["producers", "transactional IDs"]
+    assert result.gaps == result.faults[:1]
 
 
 async def test_producer_listing_error_names_the_required_kafka_version_or_permission() -> None:

@@ -289,6 +289,7 @@ def test_key_sampling_of_huge_records_stops_at_the_byte_limit(cluster: LogCluste
     stats = sample(bytes=450_000)
     assert (stats.records_read, stats.stopped_by) == (5, SampleLimit.BYTES)
     assert stats.unread == dict.fromkeys((5, 6, 7), "the sample reached its size limit first")
+    assert stats.failed == ()
 
 
 def test_share_of_a_key_is_not_inflated_if_only_some_partitions_are_sampled(
@@ -346,6 +347,7 @@ def test_key_sampling_reads_the_other_partitions_if_one_leader_is_down(
     stats = sample()
     assert (list(stats.unread), stats.partitions_read) == ([0, 1], 2)
     assert "broker 1" in stats.unread[0]
+    assert stats.failed == (0, 1)
     unknown = (stats.skew is None, stats.cause is None, stats.coverage is None)
     assert unknown == (fault == "unreachable",) * 3
 
