@@ -27,7 +27,7 @@ def dlq() -> None:
 def causes(target: ConnectionConfig, topic: str, *, as_json: bool, as_csv: bool) -> None:
     """Group the records in a dead-letter topic by cause.
 
-    Shows the count and the first and last occurrence of each cause. Exits 1 if some records could not be read.
+    Shows the count and the first and last occurrence of each cause. Exits 2 if some records could not be read.
 
     Recognizes the headers written by Kafka Connect, Spring, Quarkus, Kafka Streams, share groups, Karafka,
     Watermill and MassTransit.

@@ -212,7 +212,7 @@ def review_topics(target: ConnectionConfig, **given: Any) -> None:
     Findings are listed largest first, each with its evidence and a fix. Nothing is changed. A PATTERN selects
     topics by name, and can contain the wildcards * and ?.
 
-    Exits 0 even if there are findings, or some topics could not be checked.
+    Exits 0 even if there are findings, and 2 if a failure may have hidden some.
     """
     from ktui.tui.cli.topics.review import review_topics
 

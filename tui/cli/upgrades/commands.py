@@ -48,7 +48,7 @@ def check(target: ConnectionConfig, *, version: str | None, as_json: bool) -> No
 def features(target: ConnectionConfig, *, as_json: bool) -> None:
     """Show each node's supported and finalized feature levels.
 
-    Controllers are included if ktui can connect to them. Exits 2 if a broker does not respond.
+    Controllers are included if ktui can connect to them. Exits 2 if a broker is down or does not respond.
     """
     from ktui.tui.cli.upgrades.reading import show_features
 
