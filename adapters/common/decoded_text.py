@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Hashable, Sequence
 from dataclasses import field
 from enum import StrEnum
+from typing import NamedTuple
 
 from ktui.frozen import frozen
 
@@ -103,6 +104,14 @@ TYPE_FIELD = "@type"
 NULL = DecodedText("", TextForm.NULL)
 
 
+class DecodedPayloads(NamedTuple):
+    """The JSON texts of payloads with one schema."""
+
+    texts: Sequence[str]
+    kinds: Sequence[Hashable]
+    """Labels that are equal for payloads with the same type name and `has_unknown_fields`."""
+
+
 @frozen
 class SchemaReader:
     """A decoder for payloads of one schema. If the bytes do not match, it raises the underlying library's error."""
@@ -122,6 +131,15 @@ class SchemaReader:
     """The names of the fields whose strings are decimals. An empty name stands for the whole payload."""
     has_unknown_fields: Callable[[bytes], bool] = lambda _: False
     """A function that returns whether a valid payload has fields that the schema lacks."""
+    read_many: Callable[[Sequence[bytes]], DecodedPayloads] | None = None
+    """A function that converts a batch faster than `read` converts each payload."""
 
     def __call__(self, payload: bytes) -> str:
         return self.read(payload)
+
+    def read_all(self, payloads: Sequence[bytes]) -> DecodedPayloads:
+        """Convert a batch of payloads. Raises the library's error if any does not match."""
+        if self.read_many is not None:
+            return self.read_many(payloads)
+        kinds = zip(map(self.type_of, payloads), map(self.has_unknown_fields, payloads), strict=True)
+        return DecodedPayloads(list(map(self.read, payloads)), list(kinds))

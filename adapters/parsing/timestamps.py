@@ -9,6 +9,7 @@ from __future__ import annotations
 import re
 from collections.abc import Sequence
 from datetime import UTC, date, datetime, time, timedelta, timezone, tzinfo
+from functools import lru_cache
 from time import time as time_now
 from typing import Final
 
@@ -99,7 +100,13 @@ def future_time_warning(at_ms: int) -> str:
 
 def iso_utc(at_ms: int) -> str:
     """Format a timestamp as `2026-11-23T13:00:00.000Z`. Raises OverflowError beyond the year 9999."""
-    return (_EPOCH + at_ms * _MS).isoformat(timespec="milliseconds").replace("+00:00", "Z")
+    minute, rest = divmod(at_ms, 60_000)
+    return f"{_iso_minute(minute)}:{rest // 1000:02}.{rest % 1000:03}Z"
+
+
+@lru_cache(maxsize=256)
+def _iso_minute(minute: int) -> str:
+    return (_EPOCH + timedelta(minutes=minute)).isoformat(timespec="minutes").removesuffix("+00:00")
 
 
 def _normalize_pasted(text: str) -> str:

@@ -7,32 +7,35 @@ from __future__ import annotations
 
 from bisect import bisect_right
 from collections.abc import Iterable, Iterator, Sequence
-from itertools import chain, repeat
-from typing import Final, NamedTuple, overload
+from dataclasses import dataclass
+from functools import cached_property, lru_cache
+from itertools import accumulate, chain, repeat
+from operator import add
+from typing import Final, overload
 
 from ktui.adapters.client.batches.compiled_reader import RawRecord
-from ktui.adapters.records.record import HEADER_OVERHEAD, OVERHEAD, Record, TimestampType
-from ktui.adapters.records.record_columns import RecordColumns
+from ktui.adapters.common.columns import group_indexes, pick
+from ktui.adapters.common.decoded_text import RecordPart
+from ktui.adapters.records.record import Record, TimestampType, headers_size
+from ktui.adapters.records.record_columns import RecordColumns, RecordsSize, lengths_of
 
-_SMALL_BATCH_BYTES: Final = 1 << 16
-"""The batch size up to which measuring the individual values is not worthwhile."""
-
-
-class RecordsSize(NamedTuple):
-    """The memory footprint of a sequence of records."""
-
-    kept: int
-    """The approximate memory use in bytes, calculated as in `Record.kept_bytes`."""
-    longest: int
-    """The length of the longest value, in bytes."""
+_BATCH_RECORDS: Final = 1_000
+_BATCH_BYTES: Final = 1 << 20
 
 
-class BatchOrigin(NamedTuple):
-    """The topic, partition and timestamp type shared by all records in a batch."""
+@dataclass(frozen=True, eq=False, slots=True)
+class BatchOrigin:
+    """The topic, partition and timestamp type shared by all records in a batch.
+
+    It is compared by identity, which makes a column of origins fast to look up.
+    """
 
     topic: str
     partition: int
     kind: TimestampType
+
+
+shared_origin: Final = lru_cache(maxsize=4096)(BatchOrigin)
 
 
 class LazyRecords(Sequence[Record]):
@@ -41,17 +44,8 @@ class LazyRecords(Sequence[Record]):
     It is immutable, so it can be read from any thread.
     """
 
-    def __init__(
-        self,
-        topic: str,
-        partition: int,
-        kind: TimestampType,
-        raws: Sequence[RawRecord],
-        most_bytes: int | None = None,
-    ) -> None:
-        """Wrap the raw records. `most_bytes` is an upper bound on their total size including headers, if known."""
-        self._max_bytes = most_bytes
-        self.origin = BatchOrigin(topic, partition, kind)
+    def __init__(self, topic: str, partition: int, kind: TimestampType, raws: Sequence[RawRecord]) -> None:
+        self.origin = shared_origin(topic, partition, kind)
         self.raws = raws
 
     def __len__(self) -> int:
@@ -65,7 +59,7 @@ class LazyRecords(Sequence[Record]):
 
     def __getitem__(self, index: int | slice) -> Record | LazyRecords:
         if isinstance(index, slice):
-            return LazyRecords(*self.origin, self.raws[index])
+            return LazyRecords(self.origin.topic, self.origin.partition, self.origin.kind, self.raws[index])
         return _build_record(self.origin, self.raws[index])
 
     def __iter__(self) -> Iterator[Record]:
@@ -73,31 +67,38 @@ class LazyRecords(Sequence[Record]):
 
     def size(self) -> RecordsSize:
         """Estimate the memory used by these records and the length of their longest value."""
-        raws, max_bytes = self.raws, self._max_bytes
-        headers = [raw.headers for raw in raws if raw.headers]
-        memory = OVERHEAD * len(raws) + HEADER_OVERHEAD * sum(map(len, headers))
-        if max_bytes is not None and max_bytes <= _SMALL_BATCH_BYTES:
-            return RecordsSize(memory + max_bytes, max_bytes)
-        lengths = [len(raw.value or b"") for raw in raws]
-        if max_bytes is None:
-            max_bytes = sum(lengths) + sum([len(raw.key or b"") for raw in raws])
-            max_bytes += sum(
-                len(name) + len(content or b"") for name, content in chain.from_iterable(headers)
-            )
-        return RecordsSize(memory + max_bytes, max(lengths, default=0))
+        return RecordColumns.of(self.raws).size()
 
 
 class MixedRecords(Sequence[Record]):
-    """A sequence of raw records from several partitions, in any order, converted to `Record` objects on access."""
+    """The columns of records from several partitions, in any order, converted to `Record` objects on access."""
 
-    def __init__(self, origins: Sequence[BatchOrigin], raws: Sequence[RawRecord], size: RecordsSize) -> None:
+    def __init__(
+        self,
+        origins: Sequence[BatchOrigin],
+        raws: Sequence[RawRecord],
+        size: RecordsSize | None = None,
+        cuts: Sequence[int] = (),
+    ) -> None:
         """Wrap the raw records. `size` is an estimate for all of them, and no value is longer than `size.longest`."""
-        self._origins = origins
+        self.origins = origins
         self.raws = RecordColumns.of(raws)
+        self.cuts = cuts if any(cuts) else ()
+        """The `Record.cut` of each record, or nothing if no value is truncated."""
         self._size = size
 
+    @classmethod
+    def of(cls, records: Sequence[Record]) -> MixedRecords:
+        """Return the records as columns, converting them if necessary."""
+        if isinstance(records, MixedRecords):
+            return records
+        if isinstance(records, LazyRecords):
+            return cls([records.origin] * len(records), records.raws)
+        origins = [shared_origin(each.topic, each.partition, each.timestamp_type) for each in records]
+        return cls(origins, records, cuts=[each.cut for each in records])
+
     def __len__(self) -> int:
-        return len(self.raws)
+        return len(self.origins)
 
     @overload
     def __getitem__(self, index: int) -> Record: ...
@@ -106,25 +107,69 @@ class MixedRecords(Sequence[Record]):
     def __getitem__(self, index: slice) -> MixedRecords: ...
 
     def __getitem__(self, index: int | slice) -> Record | MixedRecords:
-        if isinstance(index, slice):
-            raws = self.raws[index]
-            memory = self._size.kept * len(raws) // max(1, len(self.raws))
-            return MixedRecords(self._origins[index], raws, RecordsSize(memory, self._size.longest))
-        return _build_record(self._origins[index], self.raws[index])
+        if not isinstance(index, slice):
+            return _build_record(self.origins[index], self.raws[index], self.cuts[index] if self.cuts else 0)
+        count = len(range(len(self))[index])
+        if count == len(self) and index.step is None:
+            return self
+        size = self._size and self._size._replace(kept=self._size.kept * count // max(1, len(self)))
+        return MixedRecords(self.origins[index], self.raws[index], size, self.cuts[index])
 
     def __iter__(self) -> Iterator[Record]:
-        rows = zip(self._origins, self.raws.rows(), strict=False)
-        for (topic, partition, kind), (offset, at, key, value, headers) in rows:
+        rows = zip(self.origins, self.raws.rows(), self.cuts or repeat(0), strict=False)
+        for origin, (offset, at, key, value, headers), cut in rows:
             # Keywords would slow down a call that is made for every record.
-            yield Record(topic, partition, offset, -1 if at is None else at, kind, key, value, headers)
+            yield Record(origin.topic, origin.partition, offset, at, origin.kind, key, value, headers, cut)
+
+    def picked(self, indexes: Sequence[int]) -> MixedRecords:
+        """Return the records at these indexes."""
+        cuts = self.cuts and pick(self.cuts, indexes)
+        return MixedRecords(pick(self.origins, indexes), self.raws.picked(indexes), cuts=cuts)
+
+    def data(self, part: RecordPart) -> list[bytes | None]:
+        """Return the keys or the values."""
+        return self.raws.keys if part is RecordPart.KEY else self.raws.values
 
     def size(self) -> RecordsSize:
         """Return the estimated memory use and maximum value length of these records."""
+        if self._size is None:
+            self._size = self.raws.size()
         return self._size
 
-    def topics(self) -> Iterator[str]:
-        """Yield the topic name of each record without creating `Record` objects."""
-        return (origin.topic for origin in self._origins)
+    def sizes(self) -> list[int]:
+        """Return the `Record.size` of each record."""
+        sizes = map(add, lengths_of(self.raws.keys), lengths_of(self.raws.values))
+        if any(self.raws.headers):
+            sizes = map(add, sizes, map(headers_size, self.raws.headers))
+        return list(map(add, sizes, self.cuts) if self.cuts else sizes)
+
+    @cached_property
+    def _topics(self) -> set[str]:
+        return {origin.topic for origin in set(self.origins)}
+
+    def topics(self) -> list[str]:
+        """Return the topic name of each record."""
+        if len(self._topics) == 1:
+            return [*self._topics] * len(self)
+        return [origin.topic for origin in self.origins]
+
+    def by_topic(self) -> dict[str, Sequence[int]]:
+        """Return the indexes of each topic's records."""
+        return group_indexes(self.topics(), range(len(self)))
+
+
+def in_batches(records: Sequence[Record]) -> Iterator[MixedRecords]:
+    """Yield the records in parts that are small enough to decode at once."""
+    for start in range(0, len(records), _BATCH_RECORDS):
+        batch = MixedRecords.of(records[start : start + _BATCH_RECORDS])
+        if batch.size().longest * len(batch) <= _BATCH_BYTES:
+            yield batch
+            continue
+        ends, first = [0, *accumulate(lengths_of(batch.raws.values))], 0
+        while first < len(batch):
+            stop = bisect_right(ends, ends[first] + _BATCH_BYTES, first + 2) - 1
+            yield batch[first:stop]
+            first = stop
 
 
 def count_older(records: Iterable[Record], at_ms: int) -> int:
@@ -132,26 +177,26 @@ def count_older(records: Iterable[Record], at_ms: int) -> int:
     if isinstance(records, ChainedRecords):
         return sum(count_older(part, at_ms) for part in records.parts)
     if isinstance(records, MixedRecords):
-        times = records.raws.timestamps
+        times: Sequence[int | None] = records.raws.timestamps
     else:
         times = [item.timestamp for item in (records.raws if isinstance(records, LazyRecords) else records)]
     return len([at for at in times if at is not None and 0 <= at < at_ms])
 
 
-def _build_record(origin: BatchOrigin, raw: RawRecord) -> Record:
+def _build_record(origin: BatchOrigin, raw: RawRecord, cut: int = 0) -> Record:
     """Create a `Record` from a raw record and the fields shared by its batch."""
-    topic, partition, timestamp_type = origin
     timestamp = raw.timestamp
     # Keywords would slow down a call that is made for every record.
     return Record(
-        topic,
-        partition,
+        origin.topic,
+        origin.partition,
         raw.offset,
         -1 if timestamp is None else timestamp,
-        timestamp_type,
+        origin.kind,
         raw.key,
         raw.value,
         tuple(raw.headers),
+        cut,
     )
 
 

@@ -46,10 +46,7 @@ class Record(NamedTuple):
     @property
     def size(self) -> int:
         """Return the uncompressed size of the key, value and headers in bytes, including any truncated part."""
-        size = len(self.key or b"") + len(self.value or b"") + self.cut
-        for name, value in self.headers:
-            size += len(name.encode("utf-8", "surrogateescape")) + len(value or b"")
-        return size
+        return len(self.key or b"") + len(self.value or b"") + self.cut + headers_size(self.headers)
 
     @property
     def place(self) -> tuple[int, int]:
@@ -60,3 +57,11 @@ class Record(NamedTuple):
         """Return the approximate memory used by this record, in bytes."""
         headers = sum(len(name) + len(value or b"") + HEADER_OVERHEAD for name, value in self.headers)
         return OVERHEAD + len(self.key or b"") + len(self.value or b"") + headers
+
+
+def headers_size(headers: Headers) -> int:
+    """Return the size of the names and values of headers, in bytes."""
+    size = 0
+    for name, value in headers:
+        size += len(name.encode("utf-8", "surrogateescape")) + len(value or b"")
+    return size

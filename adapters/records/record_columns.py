@@ -1,4 +1,4 @@
-"""Stores records by column, so that the garbage collector has nothing to scan for each record.
+"""Stores records by column, so that a batch is processed in a few passes, and the garbage collector has little to scan.
 
 A parsed record is two tracked objects. If a busy tail retained them, collections would cost more than parsing, and
 would stop the UI thread too.
@@ -7,21 +7,34 @@ would stop the UI thread too.
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
+from itertools import chain
+from operator import itemgetter
 from typing import Any, NamedTuple, overload
 
 from ktui.adapters.client.batches.compiled_reader import RawRecord
+from ktui.adapters.common.columns import pick
+from ktui.adapters.records.record import HEADER_OVERHEAD, OVERHEAD, Headers
+
+
+class RecordsSize(NamedTuple):
+    """The memory footprint of a sequence of records."""
+
+    kept: int
+    """The approximate memory use in bytes, calculated as in `Record.kept_bytes`."""
+    longest: int
+    """The length of the longest value, in bytes."""
 
 
 class _Row(NamedTuple):
     offset: int
-    timestamp: int | None
+    timestamp: int
     key: bytes | None
     value: bytes | None
-    headers: tuple[tuple[str, bytes | None], ...]
+    headers: Headers
 
 
 class RecordColumns(Sequence[RawRecord]):
-    """A sequence of raw records with one list per field. Slices are copies."""
+    """A sequence of raw records with one list per field. Slices are copies, and a missing timestamp is -1."""
 
     __slots__ = ("_columns",)
 
@@ -33,32 +46,55 @@ class RecordColumns(Sequence[RawRecord]):
         """Return the records as columns, converting them if necessary."""
         if isinstance(raws, RecordColumns):
             return raws
-        columns = cls()
-        columns.extend(raws)
-        return columns
+        times, headers = [raw.timestamp for raw in raws], [raw.headers for raw in raws]
+        return cls(
+            (
+                [raw.offset for raw in raws],
+                times if all(times) else [-1 if at is None else at for at in times],
+                [raw.key for raw in raws],
+                [raw.value for raw in raws],
+                list(map(tuple, headers)) if any(headers) else [()] * len(raws),
+            )
+        )
 
-    def reordered(self, order: Sequence[int]) -> RecordColumns:
+    def picked(self, indexes: Sequence[int]) -> RecordColumns:
         """Return the records at these indexes."""
-        return RecordColumns([column[index] for index in order] for column in self._columns)
+        return RecordColumns(list(pick(column, indexes)) for column in self._columns)
 
-    def copy_from(self, other: RecordColumns, part: slice) -> None:
+    def copy_from(self, other: RecordColumns, part: slice = slice(None)) -> None:
         """Append a slice of other records."""
         for column, source in zip(self._columns, other._columns, strict=True):
             column.extend(source[part])
 
-    def extend(self, raws: Iterable[RawRecord]) -> None:
-        """Append the fields of these records, without retaining the records themselves."""
-        offsets, timestamps, keys, values, headers = self._columns
-        for raw in raws:
-            offsets.append(raw.offset)
-            timestamps.append(raw.timestamp)
-            keys.append(raw.key)
-            values.append(raw.value)
-            headers.append(tuple(raw.headers) if raw.headers else ())
+    @property
+    def offsets(self) -> list[int]:
+        return self._columns[0]
 
     @property
-    def timestamps(self) -> Sequence[int | None]:
+    def timestamps(self) -> list[int]:
         return self._columns[1]
+
+    @property
+    def keys(self) -> list[bytes | None]:
+        return self._columns[2]
+
+    @property
+    def values(self) -> list[bytes | None]:
+        return self._columns[3]
+
+    @property
+    def headers(self) -> list[Headers]:
+        return self._columns[4]
+
+    def size(self) -> RecordsSize:
+        """Estimate the memory used by these records, and return it with the length of their longest value."""
+        lengths = list(map(len, filter(None, self.values)))
+        memory = OVERHEAD * len(self) + sum(lengths) + total_length(self.keys)
+        if any(self.headers):
+            headers = list(chain.from_iterable(self.headers))
+            memory += HEADER_OVERHEAD * len(headers) + sum(map(len, map(itemgetter(0), headers)))
+            memory += total_length(map(itemgetter(1), headers))
+        return RecordsSize(memory, max(lengths, default=0))
 
     def rows(self) -> Iterator[tuple[Any, ...]]:
         """Yield the offset, timestamp, key, value and headers of each record. This is faster than iterating."""
@@ -83,3 +119,13 @@ class RecordColumns(Sequence[RawRecord]):
 
     def __iter__(self) -> Iterator[RawRecord]:
         return map(_Row._make, self.rows())
+
+
+def total_length(column: Iterable[bytes | None]) -> int:
+    """Return the number of bytes in a column."""
+    return sum(map(len, filter(None, column)))
+
+
+def lengths_of(column: Sequence[Any]) -> list[int]:
+    """Return the length of each key or value, which is 0 for null."""
+    return list(map(len, column)) if all(column) else [len(data or b"") for data in column]

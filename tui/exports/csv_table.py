@@ -3,20 +3,24 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
+from operator import itemgetter
 from typing import Final
 
 from ktui.adapters.common.exact_json import ExactFloat
 
 _FORMULA_PREFIXES: Final = ("=", "+", "-", "@", "\t", "\r", "\n")
+EMPTY_ROW: Final = '""'
+"""A record of one empty cell, which needs quotes because readers skip a blank line."""
 _NUMBER: Final = re.compile(r"[+-](?:[0-9]+(?:\.[0-9]*)?|\.[0-9]+)(?:[eE][+-]?[0-9]+)?")
 """Decimals, Protobuf's 64-bit integers, keys and configs are text, but must still add up."""
-_NEEDS_QUOTES: Final = frozenset(',;\t"\r\n')
+_NEEDS_QUOTES: Final = ',;\t"\r\n'
 """Quotes keep a cell whole in a spreadsheet that splits at semicolons and tabs as well as at commas.
 
 A reader that does not split at commas ignores these quotes. Guarding against that would mean changing the middle of
-values, such as each line of a YAML list.
+values, such as each line of a YAML list. The `csv` module cannot quote for separators other than its own.
 """
+_FIND_SPECIAL: Final = re.compile(f"[{_NEEDS_QUOTES}]").search
 
 
 def csv_lines(titles: Iterable[str], rows: Iterable[Iterable[object]]) -> Iterator[str]:
@@ -27,8 +31,13 @@ def csv_lines(titles: Iterable[str], rows: Iterable[Iterable[object]]) -> Iterat
 
 def csv_line(cells: Iterable[object]) -> str:
     """Format one CSV record, without a line ending. A quoted cell may contain line breaks."""
-    # Readers skip a blank line, so a record of one empty cell needs quotes.
-    return ",".join(_quote(_cell_text(cell)) for cell in cells) or '""'
+    return ",".join(_quote([_cell_text(cell) for cell in cells])) or EMPTY_ROW
+
+
+def csv_cells(texts: Sequence[str]) -> Sequence[str]:
+    """Format a column of texts, guarding and quoting those that need it."""
+    starts = set(map(itemgetter(0), filter(None, texts)))
+    return _quote(texts if starts.isdisjoint(_FORMULA_PREFIXES) else list(map(_guard, texts)))
 
 
 def looks_like_formula(text: str) -> bool:
@@ -53,9 +62,17 @@ def _cell_text(value: object) -> str:
             text = " ".join(map(str, value))
         case _:
             text = str(value)
+    return _guard(text)
+
+
+def _guard(text: str) -> str:
     return f"'{text}" if looks_like_formula(text) else text
 
 
-def _quote(text: str) -> str:
-    """Quote a cell if it contains a separator, a quote or a line break."""
-    return text if _NEEDS_QUOTES.isdisjoint(text) else '"' + text.replace('"', '""') + '"'
+def _quote(texts: Sequence[str]) -> Sequence[str]:
+    """Quote the cells that contain a separator, a quote or a line break."""
+    if not any(map("".join(texts).__contains__, _NEEDS_QUOTES)):
+        return texts
+    return [
+        f'''"{text.replace('"', '""')}"''' if '"' in text or _FIND_SPECIAL(text) else text for text in texts
+    ]

@@ -3,17 +3,22 @@
 from __future__ import annotations
 
 import json
-import re
-from collections.abc import Container, Iterable, Sequence
+from collections.abc import Container, Iterator, Sequence
+from operator import itemgetter
 from typing import Final
 
+from ktui.adapters.common.columns import is_printable_ascii, join_rows, map_distinct
 from ktui.adapters.common.exact_json import ExactFloat
-from ktui.adapters.records.queries.json_values import Selected
+from ktui.adapters.common.json_columns import ascii_json, json_strings
+from ktui.adapters.records.queries.field_reader import FieldReader
+from ktui.adapters.records.queries.json_values import CellKind, FieldColumn, Selected
 from ktui.adapters.records.queries.stored_keys import ReadableKey
 from ktui.adapters.records.query_spec import Absence, GroupCount, RecordCounts, RecordField
-from ktui.tui.exports.csv_table import csv_line
+from ktui.adapters.records.record import Record
+from ktui.tui.exports.csv_table import EMPTY_ROW, csv_cells
+from ktui.tui.exports.record_lines import Lines
+from ktui.tui.text.sanitise import safe_all
 
-_NEEDS_ESCAPE: Final = re.compile(r"[^ -~]+")
 _PLACEHOLDERS: Final = frozenset(f"({absence.value})" for absence in Absence)
 
 
@@ -23,9 +28,20 @@ def value_label(value: Selected, literals: Container[str] = ()) -> str:
         return f"({value.value})"
     if isinstance(value, tuple) or value[0] != '"':
         return _json_text(value)
-    text: str = json.loads(value)
-    is_ambiguous = text[:1] in ("", '"') or text != text.strip() or text in literals or text in _PLACEHOLDERS
-    return value if is_ambiguous else text
+    text = _unquote(value)
+    return value if text in literals or _has_ambiguous([text]) else text
+
+
+def _has_ambiguous(texts: Sequence[str]) -> bool:
+    """Return whether any of the strings needs its quotes."""
+    if not all(texts) or list(map(str.strip, texts)) != list(texts):
+        return True
+    starts = set(map(itemgetter(0), texts))
+    return '"' in starts or ("(" in starts and not _PLACEHOLDERS.isdisjoint(texts))
+
+
+def _unquote(value: str) -> str:
+    return str(json.loads(value)) if "\\" in value else value[1:-1]
 
 
 def group_labels(group: GroupCount, counts: RecordCounts) -> list[str]:
@@ -52,29 +68,68 @@ def field_title(field: RecordField) -> str:
 
 def value_json(value: Selected) -> str:
     """Format a value as ASCII JSON. An absent value is null, and several values are an array."""
-    return _NEEDS_ESCAPE.sub(lambda match: json.dumps(match[0])[1:-1], _json_text(value))
+    return ascii_json(_json_text(value))
 
 
-def fields_json(fields: Sequence[RecordField], row: Iterable[Selected]) -> str:
-    """Format a record's fields as a JSON object."""
-    pairs = (
-        f"{json.dumps(field.name)}: {value_json(value)}" for field, value in zip(fields, row, strict=True)
-    )
-    return f"{{{', '.join(pairs)}}}"
+def field_text_lines(records: Sequence[Record], reader: FieldReader, *, is_terminal: bool) -> Iterator[Lines]:
+    """Format the fields of each record as labels that are separated by tabs."""
+    for columns in reader.columns(records):
+        yield _join("\t", [safe_all(_labels(column, is_terminal=is_terminal)) for column in columns])
 
 
-def fields_csv(row: Iterable[Selected]) -> str:
-    """Format a record's fields as CSV. Null and missing values are empty."""
-    return csv_line(map(_csv_cell, row))
+def field_csv_lines(
+    records: Sequence[Record], reader: FieldReader, *, is_terminal: bool = False
+) -> Iterator[Lines]:
+    """Format the fields of each record as CSV. Null and missing values are empty."""
+    for columns in reader.columns(records):
+        cells = [
+            csv_cells(map_distinct(_csv_text, each.cells) if each.kind is CellKind.SELECTED else each.cells)
+            for each in columns
+        ]
+        if len(cells) == 1:
+            cells = [[cell or EMPTY_ROW for cell in cells[0]]]
+        yield _join(",", list(map(safe_all, cells)) if is_terminal else cells)
 
 
-def _csv_cell(value: Selected) -> object:
+def field_json_lines(records: Sequence[Record], reader: FieldReader) -> Iterator[Lines]:
+    """Format the fields of each record as a JSON object."""
+    names = [
+        f"{', ' if index else '{'}{json.dumps(field.name)}: " for index, field in enumerate(reader.fields)
+    ]
+    for columns in reader.columns(records):
+        count = len(columns[0].cells)
+        members = [each for pair in zip(names, map(_json_cells, columns), strict=True) for each in pair]
+        yield Lines(join_rows([*members, "}\n"], count), count)
+
+
+def _join(separator: str, columns: Sequence[Sequence[str]]) -> Lines:
+    separated = [each for column in columns for each in (column, separator)]
+    return Lines(join_rows([*separated[:-1], "\n"], len(columns[0])), len(columns[0]))
+
+
+def _labels(column: FieldColumn, *, is_terminal: bool) -> Sequence[str]:
+    if column.kind is CellKind.LITERAL or (column.kind is CellKind.TEXT and not _has_ambiguous(column.cells)):
+        return column.cells
+    if is_terminal:
+        return [
+            each.label if isinstance(each, ReadableKey) else value_label(each) for each in column.selected()
+        ]
+    return map_distinct(value_label, column.selected())
+
+
+def _json_cells(column: FieldColumn) -> Sequence[str]:
+    if column.kind is CellKind.TEXT:
+        return json_strings(column.cells)
+    if column.kind is CellKind.LITERAL and is_printable_ascii("".join(column.cells)):
+        return column.cells
+    return map_distinct(value_json, column.cells)
+
+
+def _csv_text(value: Selected) -> str:
     if value is Absence.UNDECODABLE:
         return value_label(value)
-    if (number := _number(value)) is not None:
-        return number
     text = _json_text(value)
-    return text if text[0] in "[{" else json.loads(text)
+    return "" if text == "null" else _unquote(text) if text[0] == '"' else text
 
 
 def _number(value: Selected) -> float | None:

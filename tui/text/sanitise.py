@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
+
+from ktui.adapters.common.columns import is_printable_ascii
 
 _can_be_shown: Callable[[str], bool] = str.isprintable
 
@@ -26,9 +28,14 @@ def safe(text: str) -> str:
     """
     if _can_be_shown(text):
         return text
-    return "".join(
-        character if _can_be_shown(character) else _escape_character(character) for character in text
+    return text.translate(
+        {ord(each): _escape_character(each) for each in set(text) if not _can_be_shown(each)}
     )
+
+
+def safe_all(texts: Sequence[str]) -> Sequence[str]:
+    """Apply `safe` to each text. One test settles most batches."""
+    return texts if is_printable_ascii("".join(texts)) else list(map(safe, texts))
 
 
 def _escape_character(character: str) -> str:

@@ -9,16 +9,18 @@ import io
 import json
 import math
 from base64 import b64encode
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from functools import partial
 from hashlib import blake2b
+from itertools import accumulate
 from typing import Any, Final
 
 import fastavro
 from fastavro.read import LOGICAL_READERS
 from fastavro.schema import SchemaParseException, UnknownType
 
-from ktui.adapters.common.decoded_text import SchemaReader
+from ktui.adapters.common.decoded_text import DecodedPayloads, SchemaReader
+from ktui.adapters.common.json_columns import dump_plain_json
 from ktui.adapters.common.text_files import parse_commented_json
 from ktui.adapters.records.decoding import avro_types
 from ktui.adapters.records.decoding.avro_logical import READERS, LogicalReader, prepare_schema
@@ -102,6 +104,12 @@ def create_reader(schema: Schema) -> SchemaReader:
         index: Any = fastavro.schemaless_reader(io.BytesIO(payload), "long", None)
         return type_name(parsed[index], named)
 
+    def read_many(payloads: Sequence[bytes]) -> DecodedPayloads:
+        kinds = list(map(type_of, payloads)) if isinstance(parsed, list) else [""] * len(payloads)
+        return DecodedPayloads(dump_all(_read_contents(displayed, payloads)), kinds)
+
+    has_floats_or_bytes = any(_is_float_or_bytes(node) for node in nodes)
+    dump_all = _dump_each if has_floats_or_bytes else dump_plain_json
     return SchemaReader(
         partial(_read, displayed),
         type_of,
@@ -110,7 +118,12 @@ def create_reader(schema: Schema) -> SchemaReader:
         branch_names=avro_types.branch_names(nodes),
         needles=partial(avro_types.value_needles, nodes),
         decimal_fields=avro_types.decimal_fields(displayed, nodes),
+        read_many=None if is_plain_bytes(parsed) else read_many,
     )
+
+
+def _is_float_or_bytes(node: Any) -> bool:
+    return (node["type"] if isinstance(node, dict) else node) in ("float", "double", "bytes", "fixed")
 
 
 def _read(parsed: Any, payload: bytes) -> str:
@@ -125,14 +138,20 @@ def _read(parsed: Any, payload: bytes) -> str:
 
 def _read_whole(parsed: Any, payload: bytes) -> str:
     """Decode a payload to JSON. Raises ValueError if bytes are left over."""
-    source = io.BytesIO(payload)
-    content = fastavro.schemaless_reader(source, parsed, None, handle_unicode_errors="backslashreplace")
-    if source.tell() != len(payload):
-        raise ValueError(f"{len(payload) - source.tell()} unexpected trailing bytes")
-    try:
-        return _dump_json(content)
-    except ValueError:
-        return _dump_json(_stringify_non_finite(content))
+    return _dump_json(_read_contents(parsed, (payload,))[0])
+
+
+def _read_contents(parsed: Any, payloads: Sequence[bytes]) -> list[object]:
+    """Decode payloads from one stream. Raises ValueError if any does not end where its content does."""
+    source = io.BytesIO(b"".join(payloads))
+    contents: list[object] = []
+    for end in accumulate(map(len, payloads)):
+        contents.append(
+            fastavro.schemaless_reader(source, parsed, None, handle_unicode_errors="backslashreplace")
+        )
+        if source.tell() != end:
+            raise ValueError(f"{end - source.tell()} unexpected trailing bytes")
+    return contents
 
 
 def is_plain_bytes(parsed: Any) -> bool:
@@ -234,8 +253,15 @@ def _full_name(content: dict[str, Any]) -> str:
 
 
 def _dump_json(content: object) -> str:
-    """Serialize decoded content as compact JSON. Raises ValueError for NaN and infinity."""
-    return _ENCODER.encode(content)
+    """Serialize decoded content as compact JSON."""
+    try:
+        return _ENCODER.encode(content)
+    except ValueError:
+        return _ENCODER.encode(_stringify_non_finite(content))
+
+
+def _dump_each(contents: Sequence[object]) -> list[str]:
+    return list(map(_dump_json, contents))
 
 
 def _stringify_non_finite(content: object) -> object:

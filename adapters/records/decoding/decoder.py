@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 import importlib
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import suppress
 from copy import copy
 from dataclasses import replace
 from functools import cache, partial
-from typing import Final
+from itertools import repeat
+from typing import Any, Final
 
 from ktui.adapters.common.data_formats import (
     TEXT_FORMATS,
@@ -16,11 +17,18 @@ from ktui.adapters.common.data_formats import (
     DecoderCommand,
     RecordFormats,
 )
-from ktui.adapters.common.decoded_text import NULL, DecodedText, RecordPart, SchemaReader, TextForm
+from ktui.adapters.common.decoded_text import (
+    NULL,
+    DecodedPayloads,
+    DecodedText,
+    RecordPart,
+    SchemaReader,
+    TextForm,
+)
 from ktui.adapters.common.formats import format_limit
 from ktui.adapters.common.masking import MASK, NO_MASKS, Masks, values_hidden_by
 from ktui.adapters.common.schema_file import SchemaFile
-from ktui.adapters.common.schema_ids import PREFIX, schema_id
+from ktui.adapters.common.schema_ids import ID_HEADERS, PREFIX, schema_id
 from ktui.adapters.parsing.json_fields import EvaluationPendingError
 from ktui.adapters.records.decoding.binary_keys import read_binary
 from ktui.adapters.records.decoding.command import DecoderCommandError, DecoderProcess
@@ -31,10 +39,13 @@ from ktui.adapters.records.decoding.formats import MAX_WHOLE_BYTES, needs_format
 from ktui.adapters.records.decoding.internal_json import may_have_internal_records, read_internal_record
 from ktui.adapters.records.decoding.json_schema import create_json_reader
 from ktui.adapters.records.decoding.plain import decode_prefix, read_as, read_plain
+from ktui.adapters.records.decoding.read_plan import ReadPlan, Route, split_by_plan
 from ktui.adapters.records.decoding.registry_client import JSON, PROTOBUF, Schema, SubjectSchemaId
 from ktui.adapters.records.decoding.schemas import SchemaId, SchemaKey, SchemaRegistry, UnavailableSchema
 from ktui.adapters.records.decoding.windows import Window, split_window
 from ktui.adapters.records.decoding.writer_schema import Headers, WriterSchema, resolve_writer_schema
+from ktui.adapters.records.lazy_records import MixedRecords
+from ktui.adapters.records.record import Headers as RecordHeaders
 from ktui.adapters.records.record import Record
 
 MAX_DECODE_BYTES: Final = 1 << 20
@@ -298,18 +309,47 @@ class Decoder:
             return False
         return not may_have_internal_records(topic) and not self.is_masked(topic, RecordPart.VALUE, headers)
 
-    def shows_stored_json(self, topic: str) -> bool:
-        """Return whether JSON values without an envelope are displayed as stored, whatever their headers are."""
-        has_rules = (
-            self.masks.rules or self.formats.value.is_explicit or self._process(topic, RecordPart.VALUE)
-        )
-        return not has_rules and self.is_plain(topic)
+    def routes(self, records: MixedRecords, part: RecordPart) -> Iterator[tuple[Route, Sequence[int]]]:
+        """Split a batch by how its keys or values must be read, and yield the indexes of each group."""
+        names = self.masks.source_headers if self.masks.rules else frozenset()
+        if self.registry is not None:
+            names |= {ID_HEADERS[part]}
+        for topic, headers, indexes in split_by_plan(records, names):
+            form = self.formats.of(part)
+            is_custom = form.is_explicit or self._process(topic, part) or may_have_internal_records(topic)
+            plan = ReadPlan(
+                part,
+                form,
+                is_custom=bool(is_custom or records.cuts or self.is_masked(topic, part, headers)),
+                names_schema=self._reference(b"", topic, part, headers) is not None,
+                knows_ids=self.registry is not None and self.registry.knows_ids,
+                sample=self.samples.get((topic, part), NO_SAMPLE),
+            )
+            yield from plan.routes(records.data(part), indexes)
+
+    def read_all(
+        self, data: Sequence[Any], topic: str, part: RecordPart, headers: Headers
+    ) -> DecodedPayloads | None:
+        """Decode keys or values that name the same schema. Return None if any needs a reading of its own."""
+        reference = self._reference(data[0], topic, part, headers)
+        if reference is None or not isinstance(found := self._schema(reference), Schema):
+            return None
+        if isinstance(reader := self._get_reader(found), str) or max(map(len, data)) > self.max_bytes:
+            return None
+        form, read = reader
+        payloads = _payloads(data, reference, found.kind)
+        try:
+            decoded = read.read_all(payloads)
+        except _decode_errors(form):
+            return None
+        is_named = len(set(decoded.kinds)) == 1 and read.type_of(payloads[0])
+        return decoded if is_named or part is RecordPart.VALUE or not any(map(split_window, data)) else None
 
     def is_masked(self, topic: str, part: RecordPart, headers: Headers = ()) -> bool:
         """Return whether a mask applies, in which case the raw bytes must not be shown."""
         return bool(self.masks.rules_for(topic, part, headers))
 
-    def masked_headers(self, record: Record) -> Headers:
+    def masked_headers(self, record: Record) -> RecordHeaders:
         """Return the headers of a record with masks applied, for display, copying or export."""
         if not (record.headers and self.masks.rules):
             return record.headers
@@ -319,6 +359,17 @@ class Decoder:
             cache(partial(self._hidden_values, record)),
             is_tombstone=record.value is None,
         )
+
+    def masked_header_column(self, records: MixedRecords) -> Sequence[RecordHeaders]:
+        """Return the `masked_headers` of each record. Without masks, this is the stored column itself."""
+        stored = records.raws.headers
+        if not (self.masks.rules and any(stored)):
+            return stored
+        groups = split_by_plan(records, self.masks.source_headers)
+        is_masked = any(
+            self.is_masked(topic, part, headers) for topic, headers, _ in groups for part in RecordPart
+        )
+        return list(map(self.masked_headers, records)) if is_masked else stored
 
     def _hidden_values(self, record: Record) -> list[str] | None:
         """Return what masks hide in the key and value, or None if they cannot locate it."""
@@ -344,32 +395,51 @@ class Decoder:
         """Return whether a schema file, a header or an ID prefix identifies a schema for the data."""
         return self._find_schema(data, topic, part, headers) is not None
 
-    async def prepare(self, records: Iterable[Record]) -> None:
+    async def prepare(self, records: Sequence[Record]) -> None:
         """Wait until every schema that these records use has loaded or failed, and decoder commands have run."""
         if self.commands.commands:
-            records = list(records)
             await self._run_commands(records)
         if self.registry is None:
             return
         schemas: set[SchemaKey] = set()
         witnesses: set[tuple[str, RecordPart, tuple[bytes, ...]]] = set()
-        for record in records:
-            for part, data in ((RecordPart.KEY, record.key), (RecordPart.VALUE, record.value)):
-                if data is None or self._process(record.topic, part):
-                    continue
-                window = self._window(data, part)
-                if window is None and self.formats.of(part).is_explicit:
-                    continue
-                inner = data if window is None else window.key
-                reference = self._reference(data, record.topic, part, record.headers)
-                if reference and not self.sampled_form(inner, record.topic, part, record.headers):
-                    schemas.add(reference.schema)
-                    sample = self.samples.get((record.topic, part), NO_SAMPLE)
-                    witnesses.add((record.topic, part, sample.witnesses(inner)))
+        for record, part in self._examples(MixedRecords.of(records)):
+            data = record.key if part is RecordPart.KEY else record.value
+            if data is None or self._process(record.topic, part):
+                continue
+            window = self._window(data, part)
+            if window is None and self.formats.of(part).is_explicit:
+                continue
+            inner = data if window is None else window.key
+            reference = self._reference(data, record.topic, part, record.headers)
+            if reference and not self.sampled_form(inner, record.topic, part, record.headers):
+                schemas.add(reference.schema)
+                sample = self.samples.get((record.topic, part), NO_SAMPLE)
+                witnesses.add((record.topic, part, sample.witnesses(inner)))
         references = (
             self._reference(data, topic, part, ()) for topic, part, each in witnesses for data in each
         )
         await self.registry.ready(schemas | {reference.schema for reference in references if reference})
+
+    async def prepare_or_raise(self, records: Sequence[Record]) -> None:
+        """Prepare the records. Raises DecoderCommandError if a decoder command fails."""
+        await self.prepare(records)
+        if self.command_error is not None:
+            raise self.command_error
+
+    def _examples(self, records: MixedRecords) -> Iterator[tuple[Record, RecordPart]]:
+        """Yield enough of the keys and values to name every schema that the batch uses."""
+        for part in RecordPart:
+            for route, indexes in self.routes(records, part):
+                if route is Route.STORED:
+                    continue
+                # The sample may decide about the key inside a window, whatever the size of the whole key is.
+                is_sampled = part is RecordPart.KEY and self._is_sampled(records[indexes[0]].topic, part)
+                examples = indexes[:1] if route is Route.SCHEMA and not is_sampled else indexes
+                yield from zip(records.picked(examples), repeat(part))
+
+    def _is_sampled(self, topic: str, part: RecordPart) -> bool:
+        return bool(self.samples.get((topic, part), NO_SAMPLE).ambiguous_sizes)
 
     async def _run_commands(self, records: Sequence[Record]) -> None:
         """Pass the records to their decoder commands, and keep any failure in `command_error`."""
@@ -461,13 +531,18 @@ def _read_sampled(data: bytes, form: TextForm) -> DecodedText:
     return read_binary(data) if form is TextForm.HEX else read_as(data, form)
 
 
+def _payloads(column: Sequence[bytes], reference: WriterSchema, kind: str) -> Sequence[bytes]:
+    """Return what the schema's reader expects: the data without its schema ID, and with its message indexes."""
+    start, path = reference.start, reference.message_path if kind == PROTOBUF else b""
+    return [path + data[start:] for data in column] if start or path else column
+
+
 def _candidate_payloads(data: bytes, reference: WriterSchema, kind: str) -> Iterator[bytes]:
     """Yield the payloads to try decoding.
 
     With a schema file, the data may or may not start with a schema ID, so both forms are candidates.
     """
-    content = data[reference.start :]
-    yield reference.message_path + content if kind == PROTOBUF else content
+    yield from _payloads((data,), reference, kind)
     if isinstance(reference.schema, SchemaFile) and schema_id(data) is not None:
         yield data[PREFIX:]
 

@@ -62,6 +62,11 @@ class FormatSample:
             peers >= _MIN_HASHES and (schema_id(key) or _MAX_USUAL_ID) >= _MAX_USUAL_ID and not is_text(key)
         )
 
+    @property
+    def ambiguous_sizes(self) -> frozenset[int]:
+        """Return the sizes of the data for which `choose` may return a form."""
+        return frozenset((*map(len, self.hashes), *(_FORMS if self.prefixed or self.scalars else ())))
+
     def choose(
         self, data: bytes, part: RecordPart, fail: Callable[[tuple[bytes, ...]], int]
     ) -> TextForm | None:

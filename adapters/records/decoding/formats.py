@@ -8,11 +8,13 @@ from __future__ import annotations
 import json
 import re
 import struct
+from collections.abc import Sequence
 from contextlib import suppress
 from dataclasses import replace
 from typing import Final
 
 from ktui.adapters.client.protocol.compression import GZIP, ZSTD, decompress_up_to
+from ktui.adapters.common.columns import PRINTABLE_ASCII
 from ktui.adapters.common.data_formats import DataFormat
 from ktui.adapters.common.decoded_text import DecodedText, RecordPart, TextForm
 from ktui.adapters.common.exact_json import parse_json_last_wins
@@ -27,6 +29,7 @@ MAX_WHOLE_BYTES: Final = 16 << 20
 """The size up to which a record is decoded or decompressed when it is opened, printed, exported or searched."""
 _CONTROL_BYTES: Final = re.compile(rb"[\x00-\x08\x0b\x0c\x0e-\x1a\x1c-\x1f]")
 _SNIFFED_BYTES: Final = 256
+_PLAIN_BYTES: Final = b"\t\n\r" + PRINTABLE_ASCII
 _ENVELOPE_START: Final = re.compile(ENVELOPE_START.encode())
 _STRUCTURED_STARTS: Final = (b"{", b"[", b'"', b"Struct{")
 CODECS: Final = {DataFormat.GZIP: (GZIP, b"\x1f\x8b\x08"), DataFormat.ZSTD: (ZSTD, b"\x28\xb5\x2f\xfd")}
@@ -53,6 +56,11 @@ def is_text(data: bytes) -> bool:
     return True
 
 
+def has_control_bytes(data: bytes) -> bool:
+    """Return whether data has a binary control character anywhere. Valid UTF-8 without one is text."""
+    return _CONTROL_BYTES.search(data.translate(None, _PLAIN_BYTES)) is not None
+
+
 def needs_format(data: bytes, form: DataFormat, part: RecordPart) -> bool:
     """Return False if the data is certain to be displayed and searched as it is. This is a cheap test."""
     if form is not DataFormat.AUTO:
@@ -62,6 +70,16 @@ def needs_format(data: bytes, form: DataFormat, part: RecordPart) -> bool:
     return (
         data.startswith(_STRUCTURED_STARTS) if part is RecordPart.KEY else bool(_ENVELOPE_START.match(data))
     )
+
+
+def may_need_format(column: Sequence[bytes], part: RecordPart) -> bool:
+    """Return False if detection leaves all of the data as it is. One test settles most batches."""
+    joined = b"".join(column)
+    if part is RecordPart.KEY:
+        has_json = b'"' in joined or b"[" in joined or b"{" in joined
+    else:  # Python searches backwards in half the time.
+        has_json = joined.rfind(b'"schema"') >= 0 or joined.rfind(b'"payload"') >= 0
+    return has_json or bool(joined.translate(None, _PLAIN_BYTES))
 
 
 def read_format(

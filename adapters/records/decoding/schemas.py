@@ -6,6 +6,7 @@ import asyncio
 import time
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import field
+from functools import lru_cache, partial
 from typing import Final
 
 from ktui.adapters.authentication.security import TlsSettings
@@ -99,6 +100,7 @@ class SchemaRegistry:
         """
         self._client = None if url is None else RegistryClient(url, timeout_s, via, tls)
         self._files = tuple(files)
+        self._find_file = lru_cache(maxsize=4096)(partial(find_schema_file, self._files))
         self._clock = clock
         self._cache: dict[SchemaKey, Schema | UnavailableSchema] = {}
         self._waiting: dict[SchemaKey, set[Callable[[], object]]] = {}
@@ -121,7 +123,7 @@ class SchemaRegistry:
 
     def find_file(self, topic: str, part: RecordPart) -> SchemaFile | None:
         """Return the schema file configured for the topic's keys or values, or None."""
-        return find_schema_file(self._files, topic, part)
+        return self._find_file(topic, part)
 
     def get(self, wanted: SchemaKey, on_change: Callable[[], object]) -> Schema | UnavailableSchema:
         """Return the cached schema or the reason it is unavailable, without waiting.

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from collections.abc import Sequence
 from typing import Final
 
 from ktui.adapters.records.decoding.formats import is_text
@@ -31,6 +32,14 @@ def text_or_hex(data: bytes, *, is_value: bool) -> str:
         return data.decode()
     except UnicodeDecodeError:
         return decode_text(data) if is_value and has_stray_bytes(data) else f"0x{data.hex()}"
+
+
+def texts_or_hex(column: Sequence[bytes], *, is_value: bool) -> list[str]:
+    """Apply `text_or_hex` to a column."""
+    try:
+        return list(map(bytes.decode, column))
+    except UnicodeDecodeError:
+        return [text_or_hex(data, is_value=is_value) for data in column]
 
 
 def repair_json(data: bytes) -> bytes:

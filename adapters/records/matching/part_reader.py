@@ -18,7 +18,13 @@ from ktui.adapters.records.decoding.connect_json import unwrap_envelope
 from ktui.adapters.records.decoding.connect_types import LOGICAL_NAME
 from ktui.adapters.records.decoding.decoder import Decoder
 from ktui.adapters.records.decoding.format_sample import NO_SAMPLE, FormatSample
-from ktui.adapters.records.decoding.formats import foreign_framing, is_text, needs_format, read_format
+from ktui.adapters.records.decoding.formats import (
+    foreign_framing,
+    is_text,
+    may_need_format,
+    needs_format,
+    read_format,
+)
 from ktui.adapters.records.decoding.internal_json import may_have_internal_records, read_internal_record
 from ktui.adapters.records.decoding.plain import decode_text
 from ktui.adapters.records.decoding.stray_bytes import has_stray_bytes
@@ -37,7 +43,6 @@ _HEAD: Final = slice(24)
 """The part of a value within which every detected format differs from plain text."""
 _INTEGER_FORMS: Final = {4: {TextForm.INT32}, 8: {TextForm.INT64}}
 _KEY, _VALUE = attrgetter("key"), attrgetter("value")
-_PLAIN_BYTES: Final = b"\t\n\r" + bytes(range(0x20, 0x7F))
 
 
 class PartReader:
@@ -227,13 +232,10 @@ class PartReader:
         if not self.is_interpreting:
             return True
         if self.part is RecordPart.KEY:
-            joined = b"".join(filter(None, map(_KEY, records)))
-            has_json = b'"' in joined or b"[" in joined or b"{" in joined
+            starts = list(filter(None, map(_KEY, records)))
         else:
-            joined = b"".join([value[_HEAD] for value in map(_VALUE, records) if value])
-            # Python searches backwards in half the time.
-            has_json = joined.rfind(b'"schema"') >= 0 or joined.rfind(b'"payload"') >= 0
-        if self.form is DataFormat.AUTO and not has_json and not joined.translate(None, _PLAIN_BYTES):
+            starts = [value[_HEAD] for value in map(_VALUE, records) if value]
+        if self.form is DataFormat.AUTO and not may_need_format(starts, self.part):
             return True
         return all(map(self.is_plain, filter(None, map(self.data, records))))
 

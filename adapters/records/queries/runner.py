@@ -209,14 +209,12 @@ class QueryRunner:
         if query.count_by is None:
             await self._output(records)
         elif query.count_by:
-            for start in range(0, len(records), _BATCH_RECORDS):
-                self._counter.add(await self._fields.rows(records[start : start + _BATCH_RECORDS]))
+            self._counter.add(await self._fields.rows(records))
 
     async def _select_group(self, records: Sequence[Record]) -> list[Record]:
         return [
             record
-            for batch in in_batches(records)
-            for record, row in zip(batch, await self._group_fields.rows(batch), strict=True)
+            for record, row in zip(records, await self._group_fields.rows(records), strict=True)
             if all(
                 wanted in value if isinstance(value, tuple) else is_in_row(value, wanted)
                 for (_, wanted), value in zip(self._spec.query.group, row, strict=True)

@@ -173,9 +173,7 @@ def _scan_batch(job: ScanJob, batch: RecordBatch, scan_filter: ScanFilter) -> It
         if job.sampler is not None:
             job.sampler.observe(chunk)
         matching = yield from _filter_records(scan_filter, inside)
-        is_known = len(matching) == batch.records and (body is not None or not batch.codec)
-        max_size = _batch_size(batch, body) if is_known else None
-        yield ScanStep(len(inside), LazyRecords(job.topic, job.partition, timestamp_type, matching, max_size))
+        yield ScanStep(len(inside), LazyRecords(job.topic, job.partition, timestamp_type, matching))
 
 
 def _filter_records(

@@ -11,9 +11,10 @@ from dataclasses import dataclass, field
 from itertools import accumulate, chain
 from typing import Final
 
+from ktui.adapters.common.columns import pick
 from ktui.adapters.records.filters.filter import Filter
-from ktui.adapters.records.lazy_records import BatchOrigin, LazyRecords, MixedRecords, RecordsSize
-from ktui.adapters.records.record_columns import RecordColumns
+from ktui.adapters.records.lazy_records import BatchOrigin, LazyRecords, MixedRecords
+from ktui.adapters.records.record_columns import RecordColumns, RecordsSize
 
 _SEGMENT_RECORDS: Final = 2_000
 """The number of records per partition that are merged in one step, so that the UI thread is not kept waiting."""
@@ -48,13 +49,14 @@ class _PartitionQueue:
 
     def add(self, records: LazyRecords) -> None:
         """Append records to the last segment, starting a new segment if it is full."""
-        size = records.size()
+        columns = RecordColumns.of(records.raws)
+        size, times = columns.size(), columns.timestamps
         if not self.segments or len(self.segments[-1].times) >= _SEGMENT_RECORDS:
             self.segments.append(_Segment())
         last = self.segments[-1]
         last.origins += [records.origin] * len(records)
-        last.raws.extend(records.raws)
-        times = [at or -1 for at in last.raws.timestamps[len(last.times) :]]
+        last.raws.copy_from(columns)
+        times = times.copy() if all(times) else [at or -1 for at in times]
         times[0] = max(times[0], self.read_to)
         # Timestamps are usually in order, and checking that is much faster than a running maximum.
         last.times += times if times == sorted(times) else accumulate(times, max)
@@ -186,7 +188,7 @@ def _merge_segments(segments: list[_Segment]) -> MixedRecords:
         return MixedRecords(merged.origins, merged.raws, size)
     times = list(chain.from_iterable(segment.times for segment in segments))
     order = sorted(range(len(times)), key=times.__getitem__)
-    return MixedRecords([merged.origins[index] for index in order], merged.raws.reordered(order), size)
+    return MixedRecords(pick(merged.origins, order), merged.raws.picked(order), size)
 
 
 def _long_runs(segments: list[_Segment]) -> list[tuple[_Segment, slice]]:
@@ -213,6 +215,6 @@ def _filter_queue(old: _PartitionQueue, wanted: Filter) -> _PartitionQueue:
     for segment in old.segments:
         for origin, raw in zip(segment.origins, segment.raws, strict=True):
             if wanted.holds(raw):
-                filtered.add(LazyRecords(*origin, [raw]))
+                filtered.add(LazyRecords(origin.topic, origin.partition, origin.kind, [raw]))
     filtered.read_to = old.read_to
     return filtered

@@ -17,9 +17,8 @@ from ktui.adapters.dlq.masks import DeadLetterMasks
 from ktui.adapters.records.decoding.decoder import Decoder
 from ktui.adapters.records.resend.loader import create_resend_draft
 from ktui.tui.cli.dlq.causes import _cause_document
-from ktui.tui.cli.records import tail_text
-from ktui.tui.exports import record_json
 from tests.support.clients.dead_letters import connect_headers, quarkus_headers, spring_headers
+from tests.support.record_lines import json_line, text_line
 from tests.support.records import record
 
 ORDER = b'{"card":"4111","name":"Ann","id":7}'
@@ -42,17 +41,17 @@ def test_a_dead_letter_is_masked_by_the_rules_of_every_topic_it_passed_through(
         headers = tuple(header for origin in origins for header in headers_of(origin, 0, 1, "X", "no"))
         letter = record(topic=topic, value=ORDER, headers=headers)
         assert DECODER.read_part(letter, RecordPart.VALUE).text == shown
-        assert json.loads(record_json.record_line(letter, DECODER))["value"] == shown
-        assert tail_text.record_line(letter, None, DECODER).endswith(f"  {shown}\n")
+        assert json.loads(json_line(letter, DECODER))["value"] == shown
+        assert text_line(letter, None, DECODER).endswith(f"  {shown}\n")
 
 
 async def test_copy_of_the_value_in_a_dead_letter_header_is_masked() -> None:
     headers = (*quarkus_headers("orders", 0, 1, "X", "no"), ("deserialization-failure-data", ORDER))
     letter = record(topic="dlq", value=None, headers=headers)
-    line = record_json.record_line(letter, DECODER)
+    line = json_line(letter, DECODER)
     assert json.loads(line)["masked"] == ["value"]
     draft = await create_resend_draft(letter, DECODER, None)
-    assert "4111" not in line + tail_text.record_line(letter, None, DECODER) + draft.texts["headers"]
+    assert "4111" not in line + text_line(letter, None, DECODER) + draft.texts["headers"]
     again = draft.apply_edits(draft.texts).record
     assert again is not None
     assert again.headers == headers
@@ -103,7 +102,7 @@ def test_exception_that_quotes_a_value_is_masked_but_its_class_and_position_stay
     headers = headers_of(origin, 3, 41, "java.lang.NumberFormatException", "Bad SECRET")
     letter = record(topic="dlq", value=ORDER, headers=headers)
     shown = parse_dead_letter(letter._replace(headers=DECODER.masked_headers(letter)))
-    assert ("SECRET" not in record_json.record_line(letter, DECODER)) is is_masked
+    assert ("SECRET" not in json_line(letter, DECODER)) is is_masked
     assert (shown.origin, shown.cause.exception) == ((origin, 3, 41), "java.lang.NumberFormatException")
 
     counter = CauseCounter("dlq", DECODER.masks.rules)

@@ -17,7 +17,6 @@ from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.api_versions import ping
 from ktui.adapters.cluster.stale_sizes import brokers_with_stale_sizes
 from ktui.adapters.common.addresses import Address
-from ktui.adapters.common.decoded_text import TextForm
 from ktui.adapters.common.errors import AdapterError, ConnectError, ConnectionLostError
 from ktui.adapters.live.advice import with_advice
 from ktui.adapters.records.tail_spec import TailSpec
@@ -277,7 +276,7 @@ def test_tail_names_a_swapped_address(
     spec = TailSpec("orders", LastRecords(5), follows=False)
     message = ""
     try:
-        cluster.run(tail_topic(cluster.target, spec, as_json=False, key_form=TextForm.TEXT), monkeypatch)
+        cluster.run(tail_topic(cluster.target, spec, as_json=False), monkeypatch)
     except AdapterError as error:
         message = str(error)
     assert "broker 2's address leads to broker 3" in message + capfd.readouterr().err

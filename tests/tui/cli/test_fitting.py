@@ -23,10 +23,10 @@ from ktui.tui.cli.fitting.prose import printed_width, wrap
 from ktui.tui.cli.fitting.table import fitted_lines
 from ktui.tui.cli.fitting.width import fit_text
 from ktui.tui.cli.groups.text import describe_lines
-from ktui.tui.cli.records.tail_text import record_line
 from tests.support.loaded_modules import REPORT, loaded_by
 from tests.support.production.catalogue import ORDERS, TOPICS
 from tests.support.programs.terminal import Terminal
+from tests.support.record_lines import text_line
 from tests.tui.builders import small
 from tests.tui.group_builders import READER, detail, listed, part
 
@@ -148,9 +148,9 @@ def test_tail_cuts_headers_before_the_value():
         value=value.encode(),
         headers=(("traceparent", b"0" * 55),),
     )
-    line = record_line(record, 80).rstrip()
+    line = text_line(record, 80).rstrip()
     assert (len(line), line.endswith(f"…}}  {value}")) == (80, True)
-    assert "0" * 55 in record_line(record, None)
+    assert "0" * 55 in text_line(record, None)
 
 
 @pytest.mark.parametrize(("pipe", "columns", "is_fitted"), [("", 60, True), ("| cat", 60, False)])

@@ -18,7 +18,6 @@ from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.cluster.topic_names import OFFSETS_TOPIC
 from ktui.adapters.common.addresses import Address
-from ktui.adapters.common.decoded_text import TextForm
 from ktui.adapters.common.errors import GuardError, WrongClusterError
 from ktui.adapters.live.oneshot import open_cluster
 from ktui.adapters.polling.scope import CHANGE
@@ -310,7 +309,7 @@ def test_tail_of_the_last_five_records_takes_five_round_trips(
     cluster: SimulatedCluster, monkeypatch: pytest.MonkeyPatch, capfd: pytest.CaptureFixture[str]
 ) -> None:
     spec = TailSpec("audit", LastRecords(5), follows=False)
-    result = cluster.run(tail_topic(cluster.target, spec, as_json=True, key_form=TextForm.TEXT), monkeypatch)
+    result = cluster.run(tail_topic(cluster.target, spec, as_json=True), monkeypatch)
     assert [json.loads(line)["offset"] for line in capfd.readouterr().out.splitlines()] == [5, 6, 7, 8, 9]
     assert (result, cluster.connections) == ((0, 5), 3)
     assert cluster.counts() == {"ApiVersions": 3, "Fetch": 1, "ListOffsets": 3, "Metadata": 6}

@@ -25,9 +25,9 @@ from ktui.adapters.records.decoding.schemas import SchemaRegistry
 from ktui.adapters.records.encoding.topic_encoders import fetch_latest_encoders, load_file_encoders
 from ktui.adapters.records.record import Headers
 from ktui.adapters.records.writing.lines import JsonLineParser
-from ktui.tui.exports.record_json import record_line
 from tests.adapters.records.decoding.stub_registry import CONFLUENT_8, StubRegistry
 from tests.support.random_schemas import GeneratedSchema, schemas, text, without_logical
+from tests.support.record_lines import json_line
 from tests.support.records import record
 
 READ, WRITTEN = 7, 9
@@ -83,7 +83,7 @@ async def test_copying_schema_encoded_records_keeps_the_payload_bytes_and_replac
             records.append(record(topic="old", value=value, key=text(chance).encode(), headers=given))
         await decoder.prepare(records)
         for one, payload in zip(records, payloads, strict=True):
-            line = record_line(one, decoder)
+            line = json_line(one, decoder)
             copy = JsonLineParser(encoders=encoders).parse_line(line.encode(), 1)
             assert copy is not None
             value, named = framed(made, payload, WRITTEN, in_headers=is_named)
@@ -161,7 +161,7 @@ def test_random_raw_records_are_copied_byte_for_byte(count: int) -> None:
     for _ in range(count):
         parts = [chance.choice((None, b"", text(chance).encode(), chance.randbytes(9))) for _ in range(2)]
         one = record(key=parts[0], value=parts[1], headers=headers(chance))
-        copy = JsonLineParser().parse_line(record_line(one, Decoder()).encode(), 1)
+        copy = JsonLineParser().parse_line(json_line(one, Decoder()).encode(), 1)
         assert copy is not None
         assert (copy.key, copy.value, copy.headers) == (one.key, one.value, one.headers)
 
@@ -183,7 +183,7 @@ async def copied(
     decoder = Decoder(SchemaRegistry(stub.url))
     one = record(topic="old", value=b"\0\0\0\0\7" + payload)
     await decoder.prepare([one])
-    line = json.loads(record_line(one, decoder))
+    line = json.loads(json_line(one, decoder))
     edit(line)
     lines = JsonLineParser(encoders=fetch_latest_encoders(RegistryClient(stub.url, 5), "new", **given))
     copy = lines.parse_line(json.dumps(line).encode(), 2)
@@ -369,21 +369,21 @@ async def test_record_export_escapes_non_ascii_characters_in_the_decoded_value(s
     decoder = Decoder(SchemaRegistry(stub.url))
     one = record(topic="old", value=b"\0\0\0\0\7\x02\x12" + "ü\u2028🚀".encode())
     await decoder.prepare([one])
-    line = record_line(one, decoder)
+    line = json_line(one, decoder)
     assert line.isascii()
     assert json.loads(line)["decoded"]["value"] == "ü\u2028🚀"
 
 
 def test_produce_refuses_an_exported_record_whose_value_was_masked() -> None:
     decoder = Decoder(masks=Masks([MaskRule("orders", ".card.number")]))
-    line = record_line(record(value=b'{"card": {"number": "4711"}, "sum": 1}'), decoder)
+    line = json_line(record(value=b'{"card": {"number": "4711"}, "sum": 1}'), decoder)
     assert json.loads(line)["value"] == '{"card":{"number":"***"},"sum":1}'
     with pytest.raises(
         ConfigError, match="line 1: the value was masked when it was read, so the hidden data would"
     ):
         JsonLineParser().parse_line(line.encode(), 1)
     open_ = record(value=b'{"id": 1.10}')
-    copy = JsonLineParser().parse_line(record_line(open_, decoder).encode(), 1)
+    copy = JsonLineParser().parse_line(json_line(open_, decoder).encode(), 1)
     assert copy is not None
     assert copy.value == open_.value
 
@@ -402,7 +402,7 @@ async def test_records_decoded_with_a_local_schema_file_are_copied_byte_for_byte
         one = record(value=before + path + payload)
         await decoder.prepare([one])
         copy = JsonLineParser(encoders=load_file_encoders([file], "new")).parse_line(
-            record_line(one, decoder).encode(), 1
+            json_line(one, decoder).encode(), 1
         )
         assert copy is not None
         assert copy.value == one.value

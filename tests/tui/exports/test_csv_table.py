@@ -8,7 +8,8 @@ import io
 import pytest
 
 from ktui.tui.exports.csv_table import csv_line, csv_lines
-from ktui.tui.exports.record_fields import fields_csv
+from tests.support.record_lines import fields_line
+from tests.tui.scripted_tail import record
 
 
 @pytest.mark.parametrize("text", ["=1+1", "+1+1", "-5-A1", "-", "-e5", "-inf", "@SUM(A1)"])
@@ -29,7 +30,8 @@ def test_csv_export_round_trips_text_through_a_csv_reader() -> None:
 
 @pytest.mark.parametrize("text", ["-40.00", "-7", "+4915112345678", "-1.5E-7", "-.5", "-" + "9" * 38])
 def test_csv_export_does_not_escape_a_signed_number_as_a_formula(text: str) -> None:
-    assert csv_line([text]) == fields_csv([f'"{text}"']) == text
+    assert csv_line([text]) == text
+    assert fields_line(record(0, value=text.encode()), "value", as_csv=True) == f"{text}\n"
 
 
 @pytest.mark.parametrize("space", ["\t", "\r", "\n"])

@@ -40,10 +40,10 @@ from ktui.adapters.records.encoding.topic_encoders import (
 from ktui.adapters.records.writing.lines import JsonLineParser
 from ktui.adapters.records.writing.new_records import NewRecord
 from ktui.tui.cli.records.tail_text import schema_hints
-from ktui.tui.exports.record_json import record_line
 from tests.adapters.records.decoding.stub_registry import CONFLUENT_8, StubRegistry
 from tests.adapters.records.matching.encoded_values import envelope
 from tests.support.random_schemas import GeneratedSchema, schemas, without_logical
+from tests.support.record_lines import json_line
 from tests.support.records import record
 
 HEADERS = (("a", b"\xff"), ("a", None))
@@ -203,7 +203,7 @@ async def test_editing_one_field_changes_nothing_else_even_if_the_producer_has_a
         for payload in [made.payload(chance) for _ in range(12)]:
             one = record(**{"key": b"k", "value": b"v", part: PREFIX + payload}, headers=HEADERS)
             await decoder.prepare([one])
-            line = chance.choice((json.loads, like_jq))(record_line(one, decoder))
+            line = chance.choice((json.loads, like_jq))(json_line(one, decoder))
             if "Infinity" in json.dumps(line["decoded"][part]) and made.kind == "JSON":
                 continue  # Python turns 1e400 into invalid JSON.
             unedited = NewRecord(one.value, one.key, HEADERS)
@@ -267,7 +267,7 @@ def test_editing_one_field_in_a_format_changes_nothing_else(name: str, part: str
     decoder = Decoder(formats=RecordFormats(**{part: DataFormat(name)}))
     for _ in range(40):
         data = create(chance)
-        line = chance.choice((json.loads, like_jq))(record_line(record(**{part: data}), decoder))
+        line = chance.choice((json.loads, like_jq))(json_line(record(**{part: data}), decoder))
         assert getattr(produce(line), part) == getattr(produce(without_digests(line)), part) == data
         assert edit_one(chance, line["decoded"], part, ("c42",))
         (changed,) = changes(read(data), read(getattr(produce(line), part)))
@@ -303,7 +303,7 @@ def without_digests(line: Any) -> Any:
 def test_replaced_key_is_written_in_its_format_or_refused(
     form: str, data: bytes, edited: object, written: bytes | str
 ) -> None:
-    line = json.loads(record_line(record(key=data), Decoder(formats=RecordFormats(DataFormat(form)))))
+    line = json.loads(json_line(record(key=data), Decoder(formats=RecordFormats(DataFormat(form)))))
     assert produce(without_digests(line)).key == data
     line["decoded"]["key"] = edited
     if isinstance(written, bytes):
@@ -317,7 +317,7 @@ def test_every_detected_key_format_is_copied_unedited_with_and_without_a_digest(
     chance, decoder = random.Random(4711), Decoder(formats=AUTO_FORMATS)
     for _ in range(1_000):
         key = chance.choice((b"", b"berlin-shelf")) + chance.randbytes(chance.choice((1, 3, 4, 8, 16)))
-        line = {"decoded": {}} | like_jq(record_line(record(key=key), decoder))
+        line = {"decoded": {}} | like_jq(json_line(record(key=key), decoder))
         assert produce(line).key == produce(without_digests(line)).key == key
 
 
@@ -338,7 +338,7 @@ class Files:
     async def export(self, schema: Any, value: bytes) -> Any:
         self.decoder = Decoder(SchemaRegistry(None, files=[self._file(schema)]))
         await self.decoder.prepare([record(value=value)])
-        return json.loads(record_line(record(value=value), self.decoder))
+        return json.loads(json_line(record(value=value), self.decoder))
 
     def produce(self, schema: Any, line: Any) -> bytes | None:
         return produce(line, load_file_encoders([self._file(schema)], "new")).value
@@ -411,7 +411,7 @@ LARGE_ID = 1234567890123456789
 )
 def test_edit_that_moves_a_large_number_is_refused_only_if_it_was_rounded(edit: Callable[[Any], Any]) -> None:
     decoder = Decoder(formats=RecordFormats(value=DataFormat("json")))
-    text = record_line(record(value=b'{"id":%d}' % LARGE_ID), decoder)
+    text = json_line(record(value=b'{"id":%d}' % LARGE_ID), decoder)
     exact, rounded = json.loads(text), like_jq(text)
     for line in (exact, rounded):
         line["decoded"]["value"] = edit(line["decoded"]["value"])
@@ -432,7 +432,7 @@ def test_new_number_is_not_mistaken_for_a_rounded_one(
     parse: Callable[[str], Any], stored: str, new: int
 ) -> None:
     decoder = Decoder(formats=RecordFormats(value=DataFormat("json")))
-    line = parse(record_line(record(value=f'{{"a":{stored}}}'.encode()), decoder))
+    line = parse(json_line(record(value=f'{{"a":{stored}}}'.encode()), decoder))
     line["decoded"]["value"]["b"] = new
     assert produce(line).value == f'{{"a":{stored},"b":{new}}}'.encode()
 
@@ -443,7 +443,7 @@ async def test_rounded_number_is_not_copied_to_the_key_or_a_header(files: Files,
     if has_schema:
         text = json.dumps(await files.export(schema, value))
     else:
-        text = record_line(record(value=value), Decoder(formats=RecordFormats(value=DataFormat("json"))))
+        text = json_line(record(value=value), Decoder(formats=RecordFormats(value=DataFormat("json"))))
 
     def write(line: Any) -> bytes | None:
         return files.produce(schema, line) if has_schema else produce(line).value
@@ -464,7 +464,7 @@ async def test_rounded_number_is_not_copied_to_the_key_or_a_header(files: Files,
 
 def test_edit_of_a_value_that_its_format_could_not_decode_says_how_to_skip_it() -> None:
     line = json.loads(
-        record_line(record(value=b"{oops"), Decoder(formats=RecordFormats(value=DataFormat("json"))))
+        json_line(record(value=b"{oops"), Decoder(formats=RecordFormats(value=DataFormat("json"))))
     )
     line["decoded"]["value"] = {"state": "PAID"}
     with pytest.raises(ConfigError, match=r"could not be decoded .*`if \.decoded\.value then"):
@@ -550,7 +550,7 @@ async def test_edited_bytes_are_refused_for_a_schema_with_another_layout(files: 
 @pytest.mark.parametrize("value", [b'{"email": "ann", "id": 1}', b"ann", PREFIX + b"\x06ann", None])
 @pytest.mark.parametrize("field", ["value", "headers"])
 def test_edit_of_a_decoded_copy_that_tail_did_not_write_is_refused(field: str, value: bytes | None) -> None:
-    line = json.loads(record_line(record(value=value))) | {"decoded": {field: {"email": "hidden"}}}
+    line = json.loads(json_line(record(value=value))) | {"decoded": {field: {"email": "hidden"}}}
     with pytest.raises(ConfigError, match=r"cannot tell which one to write|would be lost"):
         produce(line)
 
@@ -559,14 +559,14 @@ def test_edit_of_a_decoded_copy_that_tail_did_not_write_is_refused(field: str, v
     ("value", "advice"), [(b'{"id": 1}', "--value-format json"), (None, "if .value then")]
 )
 def test_edit_of_an_undecoded_value_says_how_to_decode_or_skip_it(value: bytes | None, advice: str) -> None:
-    line = json.loads(record_line(record(value=value))) | {"decoded": {"value": {"state": "PAID"}}}
+    line = json.loads(json_line(record(value=value))) | {"decoded": {"value": {"state": "PAID"}}}
     with pytest.raises(ConfigError, match=advice):
         produce(line)
 
 
 def test_edited_header_is_written_beside_an_unedited_value() -> None:
     value = gzip.compress(b"{}", 1)
-    line = json.loads(record_line(record(value=value, headers=HEADERS), Decoder(formats=AUTO_FORMATS)))
+    line = json.loads(json_line(record(value=value, headers=HEADERS), Decoder(formats=AUTO_FORMATS)))
     line["headers"][1][1] = "new"
     assert (produce(line).value, produce(line).headers) == (value, (HEADERS[0], ("a", b"new")))
 
@@ -575,5 +575,5 @@ def test_edited_header_is_written_beside_an_unedited_value() -> None:
 def test_exported_line_does_not_depend_on_a_masked_field(part: RecordPart) -> None:
     formats = RecordFormats(DataFormat.JSON, DataFormat.JSON)
     decoder = Decoder(masks=Masks([MaskRule("orders", ".pin", part)]), formats=formats)
-    lines = {record_line(record(**{part: b'{"pin": %d}' % pin}), decoder) for pin in (1111, 2222)}
+    lines = {json_line(record(**{part: b'{"pin": %d}' % pin}), decoder) for pin in (1111, 2222)}
     assert len(lines) == 1

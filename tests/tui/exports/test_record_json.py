@@ -8,12 +8,12 @@ from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.common.masking import MaskRule, Masks
 from ktui.adapters.records.decoding.decoder import Decoder
 from ktui.adapters.records.record import TimestampType
-from ktui.tui.exports.record_json import record_line
+from tests.support.record_lines import json_line
 from tests.support.records import record
 
 
 def test_record_is_serialized_to_json_together_with_its_metadata() -> None:
-    assert json.loads(record_line(record())) == {
+    assert json.loads(json_line(record())) == {
         "topic": "orders",
         "partition": 4,
         "offset": 182_711,
@@ -34,7 +34,7 @@ def test_record_json_encodes_binary_data_as_base64_and_escapes_control_character
         timestamp_type=TimestampType.NONE,
         headers=(("\udcff", b"\x1b[2J"),),
     )
-    line = record_line(odd)
+    line = json_line(odd)
     assert json.loads(line) == {
         "topic": "orders",
         "partition": 4,
@@ -47,7 +47,7 @@ def test_record_json_encodes_binary_data_as_base64_and_escapes_control_character
         "size": 2 + 1 + 4,
     }
     hostile = record(value="\x1b]0;x\x07 \u202e \u2028 \x85 \x9b2J \x7f\n".encode(), headers=())
-    line = record_line(hostile)
+    line = json_line(hostile)
     assert line.isascii()
     assert line.rstrip("\n").isprintable()
     assert len(line.splitlines()) == 1
@@ -56,6 +56,6 @@ def test_record_json_encodes_binary_data_as_base64_and_escapes_control_character
 
 def test_record_json_replaces_masked_keys_and_fields_with_asterisks() -> None:
     rules = (MaskRule("orders", ".id"), MaskRule("orders", part=RecordPart.KEY))
-    document = json.loads(record_line(record(headers=()), Decoder(masks=Masks(rules))))
+    document = json.loads(json_line(record(headers=()), Decoder(masks=Masks(rules))))
     assert (document["key"], document["value"]) == ("***", '{"id":"***"}')
-    assert json.loads(record_line(record(), Decoder())) == json.loads(record_line(record()))
+    assert json.loads(json_line(record(), Decoder())) == json.loads(json_line(record()))

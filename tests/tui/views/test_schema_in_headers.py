@@ -7,12 +7,11 @@ from uuid import UUID
 
 from ktui.adapters.records.decoding.decoder import Decoder
 from ktui.adapters.records.decoding.schemas import SchemaRegistry
-from ktui.tui.cli.records import tail_text
-from ktui.tui.exports.record_json import record_line
 from ktui.tui.text.times import TimeFormatter
 from ktui.tui.views.tail.lines import TailLineFormatter
 from ktui.tui.views.tail.record_text import RecordDisplayOptions, record_lines
 from tests.adapters.records.decoding.stub_registry import CONFLUENT_8, StubRegistry
+from tests.support.record_lines import json_line, text_line
 from tests.support.records import record
 
 GUID = UUID("89791762-2336-4186-9674-299b90a802e2")
@@ -27,11 +26,11 @@ async def test_every_record_view_decodes_keys_and_values_whose_schema_ids_are_in
         )
         decoder = Decoder(SchemaRegistry(stub.url))
         await decoder.prepare([one])
-    decoded = json.loads(record_line(one, decoder))["decoded"]
+    decoded = json.loads(json_line(one, decoder))["decoded"]
     assert {name: value for name, value in decoded.items() if not name.endswith(("fingerprint", "digest"))} == {
         "key": {"id": 7}, "key_type": "shop.Order", "value": {"id": 8}, "value_type": "shop.Order",
     }  # fmt: skip
-    line = tail_text.record_line(one, None, decoder)
+    line = text_line(one, None, decoder)
     assert '  Order {"id":7}  ' in line
     assert line.endswith('  Order {"id":8}\n')
     options = RecordDisplayOptions(decoder, TimeFormatter())

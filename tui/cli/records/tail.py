@@ -180,7 +180,6 @@ def tail(
 
     Exits 2 if records may be missing, after waiting up to --timeout for them.
     """
-    from ktui.adapters.common.decoded_text import TextForm
     from ktui.tui.cli.records.tail_runner import query_topic, tail_topic
 
     require_address(target)
@@ -199,7 +198,7 @@ def tail(
     spec = replace(spec, query=query, wait_s=target.timeout_s)
     read = tail_topic if query.is_plain else query_topic
     run_command(
-        lambda: read(target, spec, as_json=as_json, key_form=TextForm.TEXT, fields=chosen, as_csv=as_csv)
+        lambda: read(target, spec, as_json=as_json, fields=chosen, as_csv=as_csv)
     )
 
 

@@ -11,7 +11,7 @@ import re
 import shutil
 import sys
 import time
-from collections.abc import AsyncIterator, Callable, Collection, Iterator, Sequence
+from collections.abc import AsyncIterator, Collection, Iterator, Sequence
 from contextlib import AbstractAsyncContextManager, asynccontextmanager, contextmanager, suppress
 from dataclasses import replace
 from datetime import UTC
@@ -23,7 +23,6 @@ from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.mirror_topics import is_mirror_topic
 from ktui.adapters.cluster.topic_names import is_internal_name
 from ktui.adapters.common.data_formats import TEXT_FORMATS, DataFormat, RecordFormats
-from ktui.adapters.common.decoded_text import TextForm
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.live.broker_lookup import BrokerLookup, create_broker_lookup
 from ktui.adapters.parsing.timestamps import format_timestamp_ms, iso_utc
@@ -49,7 +48,7 @@ from ktui.tui.cli.records.tail_notes import LiveNotes
 from ktui.tui.cli.reports.gaps import completeness_exit_code, report_completeness
 from ktui.tui.exports import record_json
 from ktui.tui.exports.csv_table import csv_line
-from ktui.tui.exports.line_chunks import line_chunks
+from ktui.tui.exports.record_lines import LineFormat, format_records
 from ktui.tui.lists.search_messages import (
     describe_other_partitions,
     describe_search_estimate,
@@ -64,8 +63,8 @@ if TYPE_CHECKING:
 
 _INTERNAL_PATTERN: Final = re.compile(r"^(_|mm2)|heartbeat|checkpoint|internal|(^|\.)\*$")
 _POLL_INTERVAL_S: Final = 0.5
-_RECORDS_PER_WRITE: Final = 500
-"""The number of records to format and write before yielding to the event loop."""
+_ROWS_PER_WRITE: Final = 500
+"""The number of rows of a count to format and write before yielding to the event loop."""
 _FLUSH_TIMEOUT_S: Final = 1.0
 _MAX_GAP_LINES: Final = 20
 _SUMMARIZED_GAPS: Final = frozenset({GapKind.STOPPED, GapKind.UNREAD, GapKind.INFERRED_PARTITION})
@@ -167,7 +166,6 @@ async def tail_topic(
     spec: TailSpec,
     *,
     as_json: bool,
-    key_form: TextForm,
     fields: Sequence[RecordField] = (),
     as_csv: bool = False,
 ) -> int:
@@ -178,7 +176,7 @@ async def tail_topic(
     progress = SearchProgress(is_wanted=not as_json, as_json=as_json)
     target = await settle_masks(brokers)
     decoder = _create_decoder(target, spec.topic, _output_formats(spec, fields, as_json=as_json))
-    line = _record_formatter(decoder, columns, as_json=as_json, key_form=key_form)
+    line = _record_formatter(decoder, columns, as_json=as_json)
     printer = _RecordPrinter(output, line, decoder).with_fields(fields, as_json=as_json, as_csv=as_csv)
     try:
         await brokers.find_once()
@@ -218,7 +216,6 @@ async def query_topic(
     spec: TailSpec,
     *,
     as_json: bool,
-    key_form: TextForm,
     fields: Sequence[RecordField] = (),
     as_csv: bool = False,
 ) -> int:
@@ -230,7 +227,7 @@ async def query_topic(
     target = await settle_masks(brokers)
     decoder = create_decoder(target, _output_formats(spec, fields, as_json=as_json))
     columns = tail_text.MultiTopicColumns() if is_multi_topic(spec.topic) else None
-    line = _record_formatter(decoder, columns, as_json=as_json, key_form=key_form)
+    line = _record_formatter(decoder, columns, as_json=as_json)
     printer = _RecordPrinter(AsyncStdout(), line, decoder).with_fields(fields, as_json=as_json, as_csv=as_csv)
 
     async def print_records(records: Sequence[Record]) -> None:
@@ -266,7 +263,7 @@ async def _print_counts(runner: QueryRunner, *, as_json: bool, as_csv: bool) -> 
     error = runner.state.error
     if view.spec.query.count_by is not None and (has_counted or (error and _has_partial_result(view, error))):
         pieces = count_output(runner.counts(), view, as_json=as_json, as_csv=as_csv)
-        while text := "".join(islice(pieces, _RECORDS_PER_WRITE)):
+        while text := "".join(islice(pieces, _ROWS_PER_WRITE)):
             await AsyncStdout().write_bytes(text.encode("utf-8", "backslashreplace"))
 
 
@@ -335,13 +332,13 @@ def _has_partial_result(view: TailSnapshot, error: AdapterError) -> bool:
 
 
 def _record_formatter(
-    decoder: Decoder | None, columns: tail_text.MultiTopicColumns | None, *, as_json: bool, key_form: TextForm
-) -> Callable[[Record], str]:
-    """Return the function that formats a record as a line of text or JSON."""
+    decoder: Decoder | None, columns: tail_text.MultiTopicColumns | None, *, as_json: bool
+) -> LineFormat:
+    """Return the function that formats records as lines of text or JSON."""
     if as_json:
-        return partial(record_json.record_line, decoder=decoder)
+        return partial(record_json.json_lines, decoder=decoder)
     width = shutil.get_terminal_size().columns if sys.stdout.isatty() else None
-    return partial(tail_text.record_line, width=width, decoder=decoder, key_form=key_form, between=columns)
+    return partial(tail_text.text_lines, width=width, decoder=decoder, between=columns)
 
 
 def _output_formats(spec: TailSpec, fields: Sequence[RecordField], *, as_json: bool) -> RecordFormats:
@@ -375,9 +372,9 @@ def _may_be_internal(topics: str) -> bool:
 class _RecordPrinter:
     """A printer that writes records to standard output. A slow reader delays the records, but not an interrupt."""
 
-    def __init__(self, output: AsyncStdout, line: Callable[[Record], str], decoder: Decoder | None) -> None:
+    def __init__(self, output: AsyncStdout, line: LineFormat, decoder: Decoder | None) -> None:
         self._output = output
-        self._format_record = line
+        self._format_lines = line
         self._decoder = decoder
         self._is_printing = False
         self.first: Record | None = None
@@ -390,7 +387,7 @@ class _RecordPrinter:
         if fields:
             from ktui.tui.cli.records.tail_fields import field_formatter
 
-            self._format_record = field_formatter(fields, self._decoder, as_json=as_json, as_csv=as_csv)
+            self._format_lines = field_formatter(fields, self._decoder, as_json=as_json, as_csv=as_csv)
             self._header = safe(csv_line(field.name for field in fields)) + "\n" if as_csv else ""
         return self
 
@@ -409,16 +406,11 @@ class _RecordPrinter:
         self._is_printing = True
         if self.first is None and records:
             self.first = records[0]
-        for start in range(0, len(records), _RECORDS_PER_WRITE):
-            batch = records[start : start + _RECORDS_PER_WRITE]
-            if self._decoder is not None:
-                await self._decoder.prepare(batch)
-                if self._decoder.command_error is not None:
-                    raise self._decoder.command_error
-            for lines in line_chunks(map(self._format_record, batch)):
-                text, self._header = self._header + "".join(lines), ""
-                self.begun += len(lines)
-                await self._output.write_bytes(text.encode("utf-8", "surrogateescape"))
+        async for lines in format_records(records, self._format_lines, self._decoder):
+            text, self._header = self._header + lines.text, ""
+            self.begun += lines.records
+            # A JSON string can hold half of a surrogate pair.
+            await self._output.write_bytes(text.encode("utf-8", "backslashreplace"))
         self._is_printing = False
 
     async def print_remaining(self, records: RecordQueue) -> None:

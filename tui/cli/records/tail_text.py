@@ -2,33 +2,36 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
-from datetime import UTC, datetime, timedelta
+from collections.abc import Iterator, Sequence
 from functools import partial
-from typing import TYPE_CHECKING, Final
+from itertools import chain
+from typing import TYPE_CHECKING, Any, Final
 
+from ktui.adapters.common.columns import join_rows, join_runs, map_distinct
 from ktui.adapters.common.data_formats import (
     DataFormat,
 )
 from ktui.adapters.common.decoded_text import RecordPart, TextForm
 from ktui.adapters.common.formats import counted, format_size
 from ktui.adapters.common.schema_ids import has_schema_prefix
+from ktui.adapters.parsing.timestamps import iso_utc
+from ktui.adapters.records.decoding.batch_reader import DecodedBatch, ReadingGroup, decode_batches
 from ktui.adapters.records.decoding.formats import foreign_framing, is_text
-from ktui.adapters.records.decoding.plain import read_as
-from ktui.adapters.records.decoding.stray_bytes import text_or_hex
+from ktui.adapters.records.decoding.stray_bytes import texts_or_hex
+from ktui.adapters.records.lazy_records import MixedRecords
 from ktui.adapters.records.matching.advice import describe_data, detect
 from ktui.adapters.records.record import Record
 from ktui.adapters.records.tail_snapshot import StopReason, TailSnapshot
 from ktui.adapters.records.tail_spec import AUTO_PARTITIONER
+from ktui.tui.exports.record_lines import Lines, shown_headers
 from ktui.tui.lists.search_messages import SINCE_WIDTH, describe_search_scope, format_time_delta
 from ktui.tui.text.labels import ABSENT, EMPTY
-from ktui.tui.text.sanitise import safe
+from ktui.tui.text.sanitise import safe, safe_all
 
 if TYPE_CHECKING:
     from ktui.adapters.records.decoding.decoder import Decoder
 
 MARK: Final = "▲"
-_EPOCH: Final = datetime(1970, 1, 1, tzinfo=UTC)
 _MAX_DISPLAY_CHARS: Final = 4_000
 """The maximum number of characters of a value to process when lines are cut to the terminal width."""
 
@@ -40,48 +43,50 @@ class MultiTopicColumns:
         self.topic_width = 0
         self._previous_timestamp = -1
 
-    def cells_for(self, record: Record) -> list[str]:
-        """Return the two cells for a record, and remember its timestamp for the next one."""
-        since, self._previous_timestamp = (
-            format_time_delta(self._previous_timestamp, record.timestamp),
-            record.timestamp,
-        )
-        return [f"{since:>{SINCE_WIDTH}}", f"{safe(record.topic):<{self.topic_width}}"]
+    def cells_for(self, records: MixedRecords) -> list[str]:
+        """Return the two cells of each record, and remember the last timestamp for the next batch."""
+        times = records.raws.timestamps
+        deltas = map(format_time_delta, [self._previous_timestamp, *times], times)
+        self._previous_timestamp = times[-1]
+        topics = map_distinct(lambda topic: safe(topic).ljust(self.topic_width), records.topics())
+        return [f"  {delta:>{SINCE_WIDTH}}  {topic}" for delta, topic in zip(deltas, topics, strict=True)]
 
 
-def record_line(
-    record: Record,
+def text_lines(
+    records: Sequence[Record],
     width: int | None,
     decoder: Decoder | None = None,
-    key_form: TextForm = TextForm.TEXT,
     between: MultiTopicColumns | None = None,
-) -> str:
-    """Format a record as `time  p4  182711  key  {headers}  value`, cut to `width` unless that is None.
-
-    The key is shown in `key_form` if it is valid in that format. Headers are cut before the value.
-    """
+) -> Iterator[Lines]:
+    """Format each record as `time  p4  182711  key  {headers}  value`, cut to `width` unless that is None."""
     limit = None if width is None else _MAX_DISPLAY_CHARS
-    key = _format_part(record, RecordPart.KEY, limit, decoder, key_form)
-    value = _format_part(record, RecordPart.VALUE, limit, decoder)
-    parts = [_format_timestamp(record.timestamp), f"p{record.partition}", str(record.offset), key]
-    if between is not None:
-        parts[1:1] = between.cells_for(record)
-    text = ""
-    if headers := record.headers if decoder is None else decoder.masked_headers(record):
-        text = "{" + ", ".join(_format_header(name, value, limit, decoder) for name, value in headers) + "}"
-    return _join_record("  ".join(parts), text, value, width) + "\n"
+    for batch in decode_batches(records, decoder):
+        raws, count = batch.records.raws, len(batch.records)
+        start = [
+            map_distinct(_format_timestamp, raws.timestamps),
+            between.cells_for(batch.records) if between else "",
+            map_distinct(lambda origin: f"  p{origin.partition}  ", batch.records.origins),
+            list(map(repr, raws.offsets)),
+            "  ",
+            _format_part(batch, RecordPart.KEY, limit, decoder),
+        ]
+        headers = _format_headers(batch.records, limit, decoder)
+        values = _format_part(batch, RecordPart.VALUE, limit, decoder)
+        if width is None:
+            yield Lines(join_rows([*start, headers or "", "  ", values, "\n"], count), count)
+        else:
+            starts = join_rows([*start, "\n"], count).split("\n")
+            lines = map(partial(_fit_line, width), starts, headers or [""] * count, values)
+            yield Lines("".join(lines), count)
 
 
-def _join_record(start: str, headers: str, value: str, width: int | None) -> str:
-    line = f"{start}  {headers}  {value}" if headers else f"{start}  {value}"
-    if width is None:
-        return line
+def _fit_line(width: int, start: str, headers: str, value: str) -> str:
+    """Cut a line to the width. Headers are cut before the value."""
     from ktui.widgets.text.fitting import cut, text_width  # A pipe does not need Rich.
 
-    if headers and (excess := text_width(line) - width) > 0:
-        headers = cut(headers[:-1], max(len("{…"), text_width(headers) - excess - 1)) + "}"
-        line = f"{start}  {headers}  {value}"
-    return cut(line, width)
+    if headers and (excess := text_width(f"{start}{headers}  {value}") - width) > 0:
+        headers = cut(headers[:-1], max(len("  {…"), text_width(headers) - excess - 1)) + "}"
+    return cut(f"{start}{headers}  {value}", width) + "\n"
 
 
 def tail_summary(view: TailSnapshot, stopped: StopReason) -> str:
@@ -123,42 +128,40 @@ def _format_timestamp(timestamp_ms: int) -> str:
     if timestamp_ms < 0:
         return "-"
     try:
-        # A float would lose the last digit of distant times.
-        instant = _EPOCH + timedelta(milliseconds=timestamp_ms)
+        return iso_utc(timestamp_ms)
     except OverflowError:
         return str(timestamp_ms)
-    return instant.isoformat(timespec="milliseconds").replace("+00:00", "Z")
 
 
 def _format_part(
-    record: Record,
-    part: RecordPart,
-    limit: int | None,
-    decoder: Decoder | None,
-    form: TextForm = TextForm.TEXT,
-) -> str:
-    """Format a record's key or value, decoded with its schema and masked where a rule requires it.
+    batch: DecodedBatch, part: RecordPart, limit: int | None, decoder: Decoder | None
+) -> Sequence[str]:
+    chosen = DataFormat.TEXT if decoder is None else decoder.formats.of(part)
+    return batch.column(part, partial(_format_group, part, chosen, limit))
+
+
+def _format_group(
+    part: RecordPart, chosen: DataFormat, limit: int | None, group: ReadingGroup
+) -> Sequence[str]:
+    """Format keys or values, decoded with their schema and masked where a rule requires it.
 
     If the schema could not be used, the raw data is shown with a warning mark.
     """
-    data = record.key if part is RecordPart.KEY else record.value
-    as_stored = partial(_format_bytes, data, limit, is_value=part is RecordPart.VALUE)
-    if data is None:
+    as_stored = partial(_format_bytes, group.data, limit, is_value=part is RecordPart.VALUE)
+    if (decoded := group.reading) is None:
         return as_stored()
-    if decoder is None or not _is_interpreted(record, part, decoder):
-        return as_stored() if form is TextForm.TEXT else _format_as(data, limit, form)
-    decoded = decoder.read_part(record, part)
     is_raw = decoded.form is TextForm.TEXT and not decoded.compression
+    texts = group.texts if limit is None else [text[:limit] for text in group.texts]
     if decoded.note and not decoded.is_masked:
-        chosen = decoder.formats.of(part)
         if part is RecordPart.KEY and chosen.is_explicit:
             return as_stored()
         is_detected = chosen is DataFormat.AUTO and not is_raw
-        shown = safe(decoded.text[:limit]) if is_detected else as_stored()
-        return f"{MARK} {shown} ({safe(decoded.note)})"
+        note = safe(decoded.note)
+        return [f"{MARK} {shown} ({note})" for shown in (safe_all(texts) if is_detected else as_stored())]
     if is_raw and decoded.shows_bytes:
         return as_stored()
-    return safe(f"{decoded.short_type} {decoded.text[:limit]}".lstrip())
+    name = decoded.short_type
+    return safe_all([f"{name} {text}".lstrip() for text in texts])
 
 
 def _is_interpreted(record: Record, part: RecordPart, decoder: Decoder) -> bool:
@@ -188,29 +191,22 @@ def schema_hints(decoder: Decoder | None) -> Iterator[str]:
         )
 
 
-def _format_as(data: bytes, limit: int | None, form: TextForm) -> str:
-    """Format the data in the given text form, or as raw data if it is not valid in that form."""
-    try:
-        return safe(read_as(data, form).text)
-    except ValueError:
-        return _format_bytes(data, limit)
-
-
-def _format_bytes(data: bytes | None, limit: int | None, *, is_value: bool = False) -> str:
+def _format_bytes(column: Sequence[Any], limit: int | None, *, is_value: bool = False) -> Sequence[str]:
     """Format undecoded data.
 
     Null and empty data get placeholders that real text is unlikely to match.
     """
-    if data is None:
-        return ABSENT
-    if not data:
-        return EMPTY
-    return safe(text_or_hex(_truncate_utf8(data, limit), is_value=is_value))
+    if not all(column):
+        texts = iter(_format_bytes(list(filter(None, column)), limit, is_value=is_value))
+        return [next(texts) if data else ABSENT if data is None else EMPTY for data in column]
+    if limit is not None:
+        column = [_truncate_utf8(data, limit) for data in column]
+    return safe_all(texts_or_hex(column, is_value=is_value))
 
 
-def _truncate_utf8(data: bytes, limit: int | None) -> bytes:
+def _truncate_utf8(data: bytes, limit: int) -> bytes:
     """Return at most the first `limit` bytes, without splitting a UTF-8 character."""
-    if limit is None or len(data) <= limit:
+    if len(data) <= limit:
         return data
     end = limit
     while end > limit - 4 and data[end] & 0xC0 == 0x80:
@@ -218,6 +214,14 @@ def _truncate_utf8(data: bytes, limit: int | None) -> bytes:
     return data[:end]
 
 
-def _format_header(name: str, value: bytes | None, limit: int | None, decoder: Decoder | None) -> str:
-    reading = None if decoder is None else decoder.read_header(value)
-    return f"{safe(name)}={_format_bytes(value, limit) if reading is None else reading.text}"
+def _format_headers(records: MixedRecords, limit: int | None, decoder: Decoder | None) -> list[str]:
+    """Format the headers of each record after two spaces, or return nothing if no record has any."""
+    if not any(headers := shown_headers(records, decoder)):
+        return []
+    names, values = zip(*chain.from_iterable(headers), strict=True)
+    texts = _format_bytes(values, limit)
+    if decoder is not None and decoder.formats.detects_headers:
+        pairs = zip(map_distinct(decoder.read_header, values), texts, strict=True)
+        texts = [text if reading is None else reading.text for reading, text in pairs]
+    cells = map("=".join, zip(safe_all(names), texts, strict=True))
+    return [text and f"  {{{text}}}" for text in join_runs(", ", cells, list(map(len, headers)))]

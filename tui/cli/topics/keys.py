@@ -67,7 +67,7 @@ async def show_keys(
         brokers, name, SampleLimits(records, seconds=TIMEOUTS_PER_SAMPLE * target.timeout_s)
     )
     decoder.samples = sample_records(name, [key.record for key in stats.keys])
-    await decoder.prepare(key.record for key in stats.keys[:top])
+    await decoder.prepare([key.record for key in stats.keys[:top]])
     keys = [ListedKey(key, decoder.read_part(key.record, RecordPart.KEY)) for key in stats.keys[:top]]
     note = f"sampled {describe_sample(stats)}" if keys else no_keys_message(stats)
     report = Report(

@@ -5,18 +5,15 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Iterable
 from pathlib import Path
-from typing import Final
 
 from ktui.adapters.common.formats import counted
 from ktui.adapters.records.decoding.decoder import Decoder
+from ktui.adapters.records.lazy_records import in_batches
 from ktui.adapters.records.record import Record
 from ktui.tui.exports.new_files import new_export
 from ktui.tui.text.chart_data import file_stem
 from ktui.tui.text.sanitise import safe
 from ktui.tui.tty import terminal
-
-_BATCH_SIZE: Final = 100
-"""The number of records to write before yielding to the event loop."""
 
 
 async def export_records(records: Iterable[Record], topic: str, decoder: Decoder, now: float) -> str:
@@ -25,22 +22,20 @@ async def export_records(records: Iterable[Record], topic: str, decoder: Decoder
     An existing file is never overwritten.
     """
     # Imported lazily: its digests need msgspec, which the tail screen does not.
-    from ktui.tui.exports.record_json import record_line
+    from ktui.tui.exports.record_json import json_lines
 
     if terminal.is_served():
         return "Export is not available in the web view."
     path = Path(f"{file_stem(topic, now)}.jsonl")
-    count = truncated = 0
+    listed = list(records)
+    truncated = sum(bool(record.cut) for record in listed)
     decoder = decoder.for_whole_records()
     try:
         with new_export(path) as file:
-            for record in records:
-                await decoder.prepare([record])
-                file.write(record_line(record, decoder))
-                count += 1
-                truncated += bool(record.cut)
-                if count % _BATCH_SIZE == 0:
-                    await asyncio.sleep(0)
+            for batch in in_batches(listed):
+                await decoder.prepare(batch)  # If a decoder command fails, the lines say so.
+                file.writelines(lines.text for lines in json_lines(batch, decoder))
+                await asyncio.sleep(0)
     except OSError as error:
         return f"Cannot write {safe(str(path))}: {safe(error.strerror or str(error))}."
     truncation_note = (
@@ -48,4 +43,4 @@ async def export_records(records: Iterable[Record], topic: str, decoder: Decoder
         if truncated
         else ""
     )
-    return f"Written to {safe(str(Path.cwd()))}: {counted(count, 'record')} in {path.name}.{truncation_note}"
+    return f"Written to {safe(str(Path.cwd()))}: {counted(len(listed), 'record')} in {path.name}.{truncation_note}"

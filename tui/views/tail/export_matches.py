@@ -12,9 +12,9 @@ from typing import TYPE_CHECKING, TextIO
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.common.formats import counted
 from ktui.adapters.records.decoding.decoder import Decoder
-from ktui.adapters.records.queries.field_reader import FieldReader, prepare
+from ktui.adapters.records.queries.field_reader import FieldReader
 from ktui.adapters.records.queries.field_syntax import DEFAULT_FIELDS
-from ktui.adapters.records.queries.runner import QueryRunner, in_batches
+from ktui.adapters.records.queries.runner import QueryRunner
 from ktui.adapters.records.record import Record
 from ktui.adapters.records.tail_snapshot import StopReason, TailSnapshot
 from ktui.adapters.records.tail_spec import TailSpec
@@ -22,10 +22,10 @@ from ktui.adapters.records.tail_start import LastRecords, Latest
 from ktui.tui.console.settings import ConsoleSettings
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.exports.csv_table import csv_line
-from ktui.tui.exports.line_chunks import line_chunks
 from ktui.tui.exports.new_files import new_export
-from ktui.tui.exports.record_fields import fields_csv
-from ktui.tui.exports.record_json import record_line
+from ktui.tui.exports.record_fields import field_csv_lines
+from ktui.tui.exports.record_json import json_lines
+from ktui.tui.exports.record_lines import LineFormat, format_records
 from ktui.tui.text.chart_data import file_stem
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.tail.queries import fixed_start
@@ -43,21 +43,15 @@ class _RecordWriter:
         self.older = 0
         """The number of written records that are older than the start time."""
         self._file = file
-        self._fields = FieldReader(DEFAULT_FIELDS, decoder) if as_csv else None
+        self._format_lines: LineFormat = partial(json_lines, decoder=decoder)
         if as_csv:
+            self._format_lines = partial(field_csv_lines, reader=FieldReader(DEFAULT_FIELDS, decoder))
             file.write(csv_line(field.name for field in DEFAULT_FIELDS) + "\n")
 
     async def write(self, records: Sequence[Record]) -> None:
-        for batch in in_batches(records):
-            await prepare(self.decoder, batch)
-            for lines in line_chunks(map(self._line, batch)):
-                await asyncio.to_thread(self._file.write, "".join(lines))
-            self.count += len(batch)
-
-    def _line(self, record: Record) -> str:
-        if self._fields is None:
-            return record_line(record, self.decoder)
-        return fields_csv(self._fields.row(record)) + "\n"
+        async for lines in format_records(records, self._format_lines, self.decoder):
+            await asyncio.to_thread(self._file.write, lines.text)
+            self.count += lines.records
 
 
 async def export_matches(state: ConsoleState, spec: TailSpec, view: TailSnapshot, *, as_csv: bool) -> str:

@@ -17,12 +17,11 @@ from ktui.adapters.common.data_formats import AUTO_FORMATS, DataFormat, RecordFo
 from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.common.masking import MASK, MaskRule, Masks
 from ktui.adapters.records.decoding.decoder import Decoder
-from ktui.tui.cli.records import tail_text
 from ktui.tui.cli.records.decoding import create_decoder
-from ktui.tui.exports.record_json import record_line
 from tests.adapters.records.decoding.avro_samples import avro, framed
 from tests.adapters.records.decoding.stub_registry import StubRegistry
 from tests.adapters.records.matching.encoded_values import WRITERS, envelope
+from tests.support.record_lines import json_line, text_line
 from tests.support.searches import offsets, search
 from tests.tui.scripted_tail import record
 
@@ -51,11 +50,11 @@ AUTO = Decoder(formats=AUTO_FORMATS)
 def test_exported_record_has_both_the_decoded_value_and_the_original_bytes(
     data: bytes, name: str, content: object
 ) -> None:
-    (line,) = record_line(record(0, value=data), AUTO).splitlines()
+    (line,) = json_line(record(0, value=data), AUTO).splitlines()
     document = json.loads(line)
     assert document["decoded"].pop("value_digest")
     assert document.pop("decoded") == {"value": content, "value_format": name}
-    assert document == json.loads(record_line(record(0, value=data), Decoder()))
+    assert document == json.loads(json_line(record(0, value=data), Decoder()))
 
 
 @pytest.mark.parametrize("path", [".name", ".payload.name", "..name"])
@@ -66,10 +65,10 @@ def test_record_mask_applies_under_every_decoding_format(form: DataFormat, path:
     wrapped, packed = envelope(1, 1, "secret"), msgpack.packb({"name": "secret"})
     for data in (b'{"name":"secret"}', wrapped, gzip.compress(wrapped), packed, packed + b"x", b"secret\0\0"):
         each = record(0, data, data)
-        document = json.loads(record_line(each, decoder))
+        document = json.loads(json_line(each, decoder))
         assert document["masked"] == ["key", "value"]
         assert MASK in document["value"]
-        assert "secret" not in json.dumps(document) + tail_text.record_line(each, None, decoder)
+        assert "secret" not in json.dumps(document) + text_line(each, None, decoder)
 
 
 @pytest.mark.parametrize("codec", ["gzip", "zstd"])
@@ -91,7 +90,7 @@ def test_corrupt_record_is_exported_as_valid_json_in_every_decoding_format(form:
         data = bytearray(write(chance))
         data[chance.randrange(len(data))] = chance.randrange(256)
         each = record(0, bytes(data), bytes(data[: chance.randint(0, 2 * len(data))]))
-        assert json.loads(record_line(each, decoder))["size"] == each.size
+        assert json.loads(json_line(each, decoder))["size"] == each.size
 
 
 async def test_key_that_looks_like_a_schema_id_is_decoded_as_a_number_if_the_format_is_int64() -> None:
@@ -102,7 +101,7 @@ async def test_key_that_looks_like_a_schema_id_is_decoded_as_a_number_if_the_for
         target = ConnectionConfig(schema_registry=registry.url)
         decoder = create_decoder(target, RecordFormats(DataFormat.INT64))
         await decoder.prepare([each])
-        assert '  987654321  Scan {"body":"xx' in tail_text.record_line(each, 200, decoder)
+        assert '  987654321  Scan {"body":"xx' in text_line(each, 200, decoder)
         run = await search("key=987654321 and .body", [each], decoder.formats, target)
         assert (offsets(run), run.view().notes) == ([0], ())
 

@@ -27,11 +27,9 @@ from ktui.adapters.records.decoding.schemas import SchemaRegistry
 from ktui.adapters.records.encoding import avro as avro_encoding
 from ktui.adapters.records.encoding import json_schema, protobuf
 from ktui.adapters.records.encoding.errors import SchemaMismatchError
-from ktui.adapters.records.queries.field_syntax import parse_fields
-from ktui.tui.cli.records.tail_fields import field_formatter
-from ktui.tui.cli.records.tail_text import record_line
 from tests.adapters.records.decoding.avro_samples import avro, framed
 from tests.adapters.records.decoding.stub_registry import StubRegistry
+from tests.support.record_lines import fields_line, text_line
 from tests.support.searches import offsets, search
 from tests.tui.scripted_tail import record
 
@@ -116,7 +114,7 @@ async def test_filter_matches_the_displayed_value_and_the_underlying_one(text: s
 async def test_mask_applies_with_or_without_branch_names(path: str, hidden: str, url: str) -> None:
     decoder = Decoder(SchemaRegistry(url), Masks([MaskRule("orders", path)]))
     await decoder.prepare([RECORD])
-    shown = field_formatter(parse_fields("value,.total.value"), decoder, as_json=False, as_csv=False)(RECORD)
+    shown = fields_line(RECORD, "value,.total.value", decoder)
     assert (hidden in shown, "09" in shown, '"***"' in shown) == (False, hidden != "123", True)
 
 
@@ -147,8 +145,8 @@ async def test_one_invalid_byte_leaves_a_value_readable_and_searchable(formats: 
         record(0, value='{"city":"Köln","status":"FAILED"}'.encode("latin-1")),
         Decoder(formats=formats),
     )
-    assert record_line(one, None, decoder).endswith(decoder.read_part(one, RecordPart.VALUE).text + "\n")
-    assert field_formatter(parse_fields(".city"), decoder, as_json=False, as_csv=False)(one) == "K\\xf6ln\n"
+    assert text_line(one, None, decoder).endswith(decoder.read_part(one, RecordPart.VALUE).text + "\n")
+    assert fields_line(one, ".city", decoder) == "K\\xf6ln\n"
     run = await search(".status=FAILED", [one], formats)
     assert (offsets(run), run.view().has_undecoded) == ([0], False)
 
@@ -178,8 +176,7 @@ async def test_mask_on_part_of_a_decimal_hides_the_number(paths: tuple[str, ...]
 async def test_mask_on_another_field_leaves_the_parts_of_a_decimal_selectable(url: str) -> None:
     decoder = Decoder(SchemaRegistry(url), Masks([MaskRule("orders", ".address")]))
     await decoder.prepare([RECORD])
-    fields = parse_fields(".total.scale,.address.street")
-    assert field_formatter(fields, decoder, as_json=False, as_csv=False)(RECORD).split() == ["2", "***"]
+    assert fields_line(RECORD, ".total.scale,.address.street", decoder).split() == ["2", "***"]
 
 
 @pytest.mark.parametrize("text", [".id=7", "key=7", "key~^7$", 'key={"id":7}'])

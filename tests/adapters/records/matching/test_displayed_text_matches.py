@@ -11,8 +11,8 @@ from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.common.exact_json import dump_exact_json, parse_json
 from ktui.adapters.records.decoding.decoder import Decoder
 from ktui.adapters.records.matching import matcher
-from ktui.tui.cli.records.tail_text import record_line
 from tests.adapters.records.matching.encoded_values import WRITERS
+from tests.support.record_lines import text_line
 from tests.support.searches import offsets, search
 from tests.support.sweeps import sweep
 from tests.tui.scripted_tail import record
@@ -38,7 +38,7 @@ async def test_searching_for_the_displayed_text_of_a_record_finds_that_record(
         record(n, write(chance), write_value(chance), headers=(("h", write_header(chance)),))
         for n in range(12)
     ]
-    rows = [record_line(each, None, decoder).rstrip("\n").split("  ")[3:] for each in records]
+    rows = [text_line(each, None, decoder).rstrip("\n").split("  ")[3:] for each in records]
     for each, (key, header, value) in sweep(list(zip(records, rows, strict=True)), one_in=3):
         assert key == decoder.read_part(each, RecordPart.KEY).text  # As the console shows it.
         for column, text in enumerate((f"key='{key}'", f"header.h='{header[3:-1]}'", f"value='{value}'")):

@@ -17,10 +17,10 @@ from ktui.adapters.records.filters.hints import syntax_hint
 from ktui.adapters.records.filters.parser import parse_filter
 from ktui.adapters.records.matching import matcher
 from ktui.adapters.records.tail_spec import TailSpec
-from ktui.tui.exports.record_json import record_line
 from tests.adapters.records.decoding.avro_samples import avro, framed
 from tests.adapters.records.decoding.stub_registry import StubRegistry
 from tests.adapters.records.matching.encoded_values import envelope
+from tests.support.record_lines import json_line
 from tests.support.searches import key_option, offsets, search, search_with
 from tests.tui.scripted_tail import record
 
@@ -95,7 +95,7 @@ async def test_byte_notation_is_searched_only_on_request(text, form, expected):
 
 
 def test_json_keeps_the_hexadecimal_form_of_a_readable_key():
-    decoded = json.loads(record_line(ORDERS[0], Decoder(formats=AUTO_FORMATS)))["decoded"]
+    decoded = json.loads(json_line(ORDERS[0], Decoder(formats=AUTO_FORMATS)))["decoded"]
     assert decoded.pop("key_digest")
     assert decoded == {"key": f"0x{ORDERS[0].key.hex()}", "key_format": "hex"}
 

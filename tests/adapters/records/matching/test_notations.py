@@ -23,7 +23,7 @@ from ktui.adapters.records.matching import matcher
 from ktui.adapters.records.matching.byte_notations import ByteNotations
 from ktui.adapters.records.reading.start import registry_for
 from ktui.adapters.records.tail_spec import TailSpec
-from ktui.tui.cli.records.tail_text import record_line
+from tests.support.record_lines import text_line
 from tests.support.searches import offsets, search, search_with
 from tests.tui.scripted_tail import record
 
@@ -166,9 +166,7 @@ async def test_regular_expression_finds_escaped_json(stored, part):
 async def test_escapes_that_the_command_line_prints_find_the_record(stored, part):
     made = records(part, b"+", lambda data: stored if data == b"+" else stored[:1] + b"other")
     formats = RecordFormats(DataFormat.AUTO)
-    key, header, value = (
-        record_line(made[SOUGHT], None, Decoder(formats=formats)).rstrip("\n").split("  ")[3:]
-    )
+    key, header, value = text_line(made[SOUGHT], None, Decoder(formats=formats)).rstrip("\n").split("  ")[3:]
     printed = {"key": key, "value": value, "header.h": header[3:-1]}[part]
     assert await wrong_results(filters(part, printed, ["=", "*="]), made, formats) == []
 
@@ -195,7 +193,7 @@ def test_ordinary_words_need_no_second_byte_search(text):
 
 def test_text_with_separators_is_readable_if_it_has_the_size_of_a_uuid():
     data = b"berlin\x01shelf1001"
-    line = record_line(
+    line = text_line(
         record(0, data, data, headers=(("h", data),)), None, Decoder(formats=RecordFormats(DataFormat.AUTO))
     )
     assert line.count(r"berlin\x01shelf1001") == 3

@@ -25,14 +25,11 @@ from ktui.adapters.records.decoding.schemas import SchemaRegistry
 from ktui.adapters.records.filters.key_words import quote
 from ktui.adapters.records.filters.parser import parse_filter
 from ktui.adapters.records.matching import matcher
-from ktui.adapters.records.queries.field_syntax import parse_fields
 from ktui.adapters.records.record import Record
 from ktui.adapters.records.tail_spec import TailSpec
-from ktui.tui.cli.records.tail_fields import field_formatter
-from ktui.tui.cli.records.tail_text import record_line
-from ktui.tui.exports import record_json
 from tests.adapters.records.decoding.avro_samples import avro, framed
 from tests.adapters.records.decoding.stub_registry import StubRegistry
+from tests.support.record_lines import fields_line, json_line, text_line
 from tests.support.searches import key_option, offsets, search_with
 from tests.tui.scripted_tail import record
 
@@ -121,9 +118,9 @@ async def printed_keys(one: Record, decoder: Decoder) -> set[str]:
     texts = set()
     for decoder.formats in (TEXT_FORMATS, AUTO_FORMATS):
         await decoder.prepare([one])
-        document = json.loads(record_json.record_line(one, decoder))
-        texts.add(record_line(one, None, decoder).split("  ", 3)[3].removesuffix("  v\n"))
-        texts.add(field_formatter(parse_fields("key"), decoder, as_json=False, as_csv=False)(one)[:-1])
+        document = json.loads(json_line(one, decoder))
+        texts.add(text_line(one, None, decoder).split("  ", 3)[3].removesuffix("  v\n"))
+        texts.add(fields_line(one, "key", decoder)[:-1])
         for value in document["key"], document.get("decoded", {}).get("key", document["key"]):
             texts.add(value if isinstance(value, str) else json.dumps(value))
     texts.add(decoder.read_part(one, RecordPart.KEY).text)

@@ -30,6 +30,7 @@ from ktui.tui.text.times import TimeFormatter
 from ktui.tui.views.tail.record_text import RecordDisplayOptions, ValueMode, record_lines, value_to_copy
 from ktui.tui.views.tail.schema_links import schema_location
 from tests.adapters.records.decoding.stub_registry import StubRegistry
+from tests.support.record_lines import field_row
 from tests.support.searches import offsets, scan_records, search
 from tests.tui.scripted_tail import record
 
@@ -186,7 +187,7 @@ async def test_visitor_finds_and_counts_unmasked_fields_of_a_large_value():
         assert offsets(await search(text, [large], target=target)) == expected
     decoder = Decoder(None, VisitorMasks(target.mask_rules)).for_whole_records()
     fields = FieldReader(parse_fields(".shop,.card"), decoder)
-    assert fields.row(large) == ('"s1"', '"***"')
+    assert field_row(fields, large) == ('"s1"', '"***"')
 
 
 @pytest.mark.parametrize("text", ["tombstone", "key=null"])

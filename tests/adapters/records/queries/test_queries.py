@@ -17,6 +17,7 @@ from ktui.adapters.records.queries.field_reader import FieldReader
 from ktui.adapters.records.queries.field_syntax import parse_fields
 from ktui.adapters.records.query_spec import Absence, RecordCounts
 from ktui.adapters.records.record import Record, TimestampType
+from tests.support.record_lines import field_row
 from tests.tui.scripted_tail import record
 
 VALUES = [
@@ -65,14 +66,14 @@ async def test_record_query_extracts_the_same_fields_from_a_batch_as_from_a_sing
     for value in (None, *VALUES, *damaged):
         one = record(0, value=value)
         batch = LazyRecords("orders", 0, TimestampType.CREATE, [one])
-        assert list(await reader.rows(batch)) == [reader.row(one)], value
+        assert list(await reader.rows(batch)) == [field_row(reader, one)], value
 
 
 @pytest.mark.parametrize("mask", [None, ".card", ".card.number"])
 def test_record_query_hides_masked_fields_inside_a_connect_json_envelope(mask: str | None) -> None:
     decoder = Decoder(masks=Masks((MaskRule("orders", mask),)), formats=AUTO_FORMATS)
     reader = FieldReader(parse_fields(".card.number,.payload.card.number,.card,value"), decoder)
-    row = reader.row(record(0, value=b'{"schema":null,"payload":{"card":{"number":"4111"}}}'))
+    row = field_row(reader, record(0, value=b'{"schema":null,"payload":{"card":{"number":"4111"}}}'))
     assert json.loads(str(row[0])) == json.loads(str(row[1])) == MASK
     assert "4111" not in str(row)
 

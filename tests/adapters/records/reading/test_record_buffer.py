@@ -5,10 +5,11 @@ import random
 import tracemalloc
 
 from ktui.adapters.records.filters.parser import parse_filter
-from ktui.adapters.records.lazy_records import BatchOrigin, LazyRecords, MixedRecords, RecordsSize
+from ktui.adapters.records.lazy_records import BatchOrigin, LazyRecords, MixedRecords
 from ktui.adapters.records.reading.budget import BandwidthLimiter, ThroughputMeter
 from ktui.adapters.records.reading.record_buffer import RecordBuffer, RecordQueue
 from ktui.adapters.records.record import Record, TimestampType
+from ktui.adapters.records.record_columns import RecordsSize
 from tests.support.patience import PATIENCE_S
 
 

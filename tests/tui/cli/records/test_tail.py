@@ -6,7 +6,8 @@ import click
 import pytest
 from click.testing import CliRunner
 
-from ktui.adapters.common.decoded_text import TextForm
+from ktui.adapters.common.data_formats import DataFormat, RecordFormats
+from ktui.adapters.records.decoding.decoder import Decoder
 from ktui.adapters.records.filters.conditions import KeyIs
 from ktui.adapters.records.tail_snapshot import (
     PartitionerEvidence,
@@ -20,6 +21,7 @@ from ktui.adapters.records.tail_start import EARLIEST, LATEST, LastRecords, Offs
 from ktui.tui.cli.records import tail_json, tail_text
 from ktui.tui.cli.records.tail import build_tail_spec, tail
 from ktui.tui.cli.records.tail_runner import time_range_notes
+from tests.support.record_lines import text_line
 from tests.support.records import record
 
 DEFAULTS: dict[str, Any] = {
@@ -121,31 +123,31 @@ def test_tail_usage_errors_exit_2(arguments: list[str]) -> None:
 
 
 def test_tail_prints_a_record_and_its_metadata_on_one_line() -> None:
-    assert tail_text.record_line(record(), None) == (
+    assert text_line(record(), None) == (
         '2023-11-14T22:13:20.123Z  p4  182711  c42  {trace=abc, none=<null>}  {"id": 1}\n'
     )
     bare = record(key=None, value=None, headers=(), timestamp=-1)
-    assert tail_text.record_line(bare, None) == "-  p4  182711  <null>  <null>\n"
-    assert tail_text.record_line(record(key=b"", value=b"\xff\x01", headers=()), None).endswith(
-        "  <empty>  0xff01\n"
-    )
-    lines = {tail_text.record_line(record(value=value), None) for value in (None, b"null", b"", b'""')}
+    assert text_line(bare, None) == "-  p4  182711  <null>  <null>\n"
+    assert text_line(record(key=b"", value=b"\xff\x01", headers=()), None).endswith("  <empty>  0xff01\n")
+    lines = {text_line(record(value=value), None) for value in (None, b"null", b"", b'""')}
     assert len(lines) == 4
     number = record(key=b"\0\0\0\0\0\0\0\x07", headers=())
-    assert "  182711  7  {" in tail_text.record_line(number, None, key_form=TextForm.INT64)
-    assert "  182711  c42  {" in tail_text.record_line(record(headers=()), None, key_form=TextForm.INT64)
+    assert "  182711  7  {" in text_line(number, None, Decoder(formats=RecordFormats(DataFormat.INT64)))
+    assert "  182711  c42  {" in text_line(
+        record(headers=()), None, Decoder(formats=RecordFormats(DataFormat.INT64))
+    )
     far = record(timestamp=1 << 62, headers=())
-    assert str(1 << 62) in tail_text.record_line(far, None)
+    assert str(1 << 62) in text_line(far, None)
     last = record(timestamp=253_402_300_799_999)
-    assert tail_text.record_line(last, None).startswith("9999-12-31T23:59:59.999Z  ")
+    assert text_line(last, None).startswith("9999-12-31T23:59:59.999Z  ")
 
 
 def test_tail_escapes_control_characters_and_truncates_records_to_the_terminal_width() -> None:
     hostile = record(key="\x1b[2J\u202e".encode(), value=b"a\nb\x9b" * 10, headers=(("\x07", b"\r"),))
-    line = tail_text.record_line(hostile, None)
+    line = text_line(hostile, None)
     assert line[:-1].isprintable()
     assert len(line.splitlines()) == 1
-    long = tail_text.record_line(record(value="ü".encode() * 1_000_000), 60)
+    long = text_line(record(value="ü".encode() * 1_000_000), 60)
     assert len(long) == 61
     assert long.endswith("…\n")
 

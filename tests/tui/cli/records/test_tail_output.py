@@ -12,7 +12,7 @@ from ktui.adapters.records.tail_spec import TailSpec
 from ktui.tui.cli.output import AsyncStdout
 from ktui.tui.cli.records import tail_runner
 from ktui.tui.cli.records.decoding import create_decoder
-from ktui.tui.exports.record_json import record_line
+from ktui.tui.exports.record_json import json_lines
 from tests.adapters.records.decoding.avro_samples import avro, framed
 from tests.adapters.records.decoding.stub_registry import StubRegistry
 from tests.tui.scripted_tail import record
@@ -31,7 +31,7 @@ async def json_writes(
 ) -> list[bytes]:
     formats = tail_runner._output_formats(TailSpec("orders", formats=formats), (), as_json=True)
     decoder, output = create_decoder(ConnectionConfig(schema_registry=registry), formats), Recorded()
-    await tail_runner._RecordPrinter(output, lambda each: record_line(each, decoder), decoder).print(records)
+    await tail_runner._RecordPrinter(output, lambda each: json_lines(each, decoder), decoder).print(records)
     return output.writes
 
 

@@ -1,0 +1,172 @@
+"""Decodes the keys and values of a batch, by splitting them into groups that are displayed in the same way.
+
+The `Decoder` reads the first of the records that share a topic and a schema, and the schema's reader converts the
+others in one pass. Data whose reading depends on its content, as under a mask, is decoded record by record. Either
+way, a formatter decides once for each group.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Hashable, Iterable, Iterator, Mapping, Sequence
+from itertools import compress
+from typing import Any, Final, NamedTuple, TypeVar
+
+from ktui.adapters.common.columns import group_indexes, pick, scatter
+from ktui.adapters.common.decoded_text import DecodedText, RecordPart
+from ktui.adapters.records.decoding.decoder import Decoder
+from ktui.adapters.records.decoding.read_plan import Route
+from ktui.adapters.records.lazy_records import MixedRecords
+from ktui.adapters.records.record import Record
+
+T = TypeVar("T")
+BOTH_PARTS: Final = tuple(RecordPart)
+_MAX_DECODED_CHARACTERS: Final = 1 << 20
+"""The size at which a batch ends early. Its stored size is no guide, because a small value can decompress to MiB."""
+
+
+class ReadingGroup(NamedTuple):
+    """Keys or values of one batch whose readings differ only in their text."""
+
+    indexes: Sequence[int]
+    data: Sequence[Any]
+    """The stored bytes. They can be None only if there is no reading."""
+    reading: DecodedText | None = None
+    """The reading of the first record, or None if the data is displayed as it is stored."""
+    texts: Sequence[str] = ()
+    """The decoded and masked text of each record."""
+    is_masked: bool = False
+    """Whether a mask applies, even if it found nothing to hide."""
+    is_decoded: bool = False
+    """Whether the data has a schema or is in one of Kafka's internal formats."""
+    has_format: bool = False
+    """Whether a format or a decoder command may display the data differently from its bytes."""
+
+
+class DecodedBatch(NamedTuple):
+    """Records with the readings of their keys, their values or both."""
+
+    records: MixedRecords
+    groups: Mapping[RecordPart, Sequence[ReadingGroup]]
+
+    def column(self, part: RecordPart, convert: Callable[[ReadingGroup], Sequence[T]]) -> Sequence[T]:
+        """Convert each group to one cell for each of its records, and return the cells in the order of the records."""
+        return scatter([(group.indexes, convert(group)) for group in self.groups[part]])
+
+
+def decode_batches(
+    records: Sequence[Record], decoder: Decoder | None, parts: Sequence[RecordPart] = BOTH_PARTS
+) -> Iterator[DecodedBatch]:
+    """Decode these parts of records that the decoder has prepared. Without a decoder, they stay as they are stored."""
+    rest = MixedRecords.of(records)
+    while rest:
+        batch = _decode_start(rest, decoder, parts)
+        yield batch
+        if len(batch.records) == len(rest):
+            return
+        rest = rest[len(batch.records) :]
+
+
+def _decode_start(
+    records: MixedRecords, decoder: Decoder | None, parts: Sequence[RecordPart]
+) -> DecodedBatch:
+    """Decode as many of the records as fit into one batch."""
+    if decoder is None:
+        everything = range(len(records))
+        return DecodedBatch(records, {part: [ReadingGroup(everything, records.data(part))] for part in parts})
+    groups: dict[RecordPart, list[ReadingGroup]] = {}
+    count = len(records)
+    for part in parts:
+        groups[part], rest = read_together(decoder, records, part)
+        singles, stop = _read_singly(decoder, records, part, rest)
+        groups[part] += singles
+        count = min(count, stop)
+    if count < len(records):
+        records = records[:count]
+        groups = {part: list(_before(count, each)) for part, each in groups.items()}
+    return DecodedBatch(records, groups)
+
+
+def read_together(
+    decoder: Decoder, records: MixedRecords, part: RecordPart
+) -> tuple[list[ReadingGroup], list[int]]:
+    """Return the groups that need no decision for each record, and the indexes of the other records."""
+    groups: list[ReadingGroup] = []
+    rest: list[int] = []
+    for route, indexes in decoder.routes(records, part):
+        data = pick(records.data(part), indexes)
+        if route is Route.STORED:
+            groups.append(ReadingGroup(indexes, data))
+        elif route is Route.SCHEMA and (found := _read_by_schema(decoder, records, part, indexes)):
+            groups += found
+        else:
+            rest += indexes
+    return groups, sorted(rest)
+
+
+def _read_by_schema(
+    decoder: Decoder, records: MixedRecords, part: RecordPart, indexes: Sequence[int]
+) -> list[ReadingGroup]:
+    """Return one group for each type among data with the same schema, or nothing if any record does not fit."""
+    first, data = records[indexes[0]], pick(records.data(part), indexes)
+    if (payloads := decoder.read_all(data, first.topic, part, first.headers)) is None:
+        return []
+    groups = []
+    for positions in group_indexes(payloads.kinds, range(len(data))).values():
+        reading = decoder.read_part(records[indexes[positions[0]]], part)
+        if reading.note or not reading.is_by_schema:
+            return []
+        chosen = pick(indexes, positions), pick(data, positions)
+        groups.append(ReadingGroup(*chosen, reading, pick(payloads.texts, positions), is_decoded=True))
+    return groups
+
+
+def _read_singly(
+    decoder: Decoder, records: MixedRecords, part: RecordPart, indexes: Sequence[int]
+) -> tuple[Iterable[ReadingGroup], int]:
+    """Decode records one by one. Return their groups, and the index at which the batch ends."""
+    groups: dict[Hashable, Any] = {}
+    size, data = 0, records.data(part)
+    for index, record in zip(indexes, records.picked(indexes), strict=True):
+        if size >= _MAX_DECODED_CHARACTERS:
+            return groups.values(), index
+        reasons = (
+            decoder.is_masked(record.topic, part, record.headers),
+            decoder.is_decoded(record, part),
+            decoder.has_format(record, part),
+        )
+        reading = decoder.read_part(record, part) if data[index] is not None and any(reasons) else None
+        label = reading and (reasons, _shape(reading))
+        if (group := groups.get(label)) is None:
+            flags = reasons if reading else ()
+            group = groups[label] = ReadingGroup([], [], reading, [], *flags)
+        group.indexes.append(index)
+        group.data.append(data[index])
+        if reading is not None:
+            group.texts.append(reading.text)
+            size += len(reading.text)
+    return groups.values(), len(records)
+
+
+def _shape(reading: DecodedText) -> Hashable:
+    """Return everything but the text that can change how a reading is formatted."""
+    return (
+        reading.form,
+        reading.note,
+        reading.is_masked,
+        reading.type_name,
+        reading.fingerprint,
+        reading.shows_bytes,
+        reading.compression,
+        reading.has_unknown_fields,
+        reading.is_escaped,
+        reading.underlying is None,
+        reading.inner and reading.inner.is_escaped,
+    )
+
+
+def _before(count: int, groups: Iterable[ReadingGroup]) -> Iterator[ReadingGroup]:
+    """Yield the groups without the records from this index on."""
+    for group in groups:
+        if indexes := list(compress(group.indexes, map(count.__gt__, group.indexes))):
+            kept = slice(len(indexes))
+            yield group._replace(indexes=indexes, data=group.data[kept], texts=group.texts[kept])
