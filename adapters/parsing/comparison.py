@@ -7,9 +7,10 @@ from __future__ import annotations
 
 import operator
 import re
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from datetime import UTC, tzinfo
 from decimal import Decimal
+from itertools import repeat
 from typing import Any, Final
 
 from ktui.adapters.parsing.instants import epoch_instant, names_zone, parse_instant
@@ -45,6 +46,9 @@ class Comparator:
         self._zone = UTC if names_zone(text) or self._decimal is not None else zone
         self.instant = self._read_time(text)
         self.epoch = None if self._decimal is None else epoch_instant(self._decimal)
+        self._compares_text = (
+            self.instant is None and self._is_equality and (self._is_text or self._decimal is None)
+        )
 
     def test(self, value: object) -> bool | None:
         """Return the result for one value, or None if the literal has no reading of the value's type."""
@@ -58,6 +62,15 @@ class Comparator:
             return None
         return self._test_epoch(value) if self._number is None else self._compare(value, self._number)
 
+    def test_all(self, values: Sequence[object]) -> list[bool] | None:
+        """Return the results for finite numbers, or for strings that are compared as text. Otherwise return None."""
+        types = set(map(type, values))
+        if types <= {int, float} and self._number is not None and self._literal is not None:
+            return list(map(self._compare, values, repeat(self._number)))
+        if types == {str} and self._compares_text:
+            return list(map(self._compare, values, repeat(self.text)))
+        return None
+
     def _test_string(self, value: str) -> bool | None:
         if self.instant is not None:
             if (instant := self._read_time(value)) is not None:
@@ -66,7 +79,7 @@ class Comparator:
                 return self._compare(value, self.text)
             number = self._read_number(value)
             return None if number is None else self._test_epoch(number)
-        if self._is_equality and (self._is_text or self._decimal is None):
+        if self._compares_text:
             return value == self.text
         if self._decimal is not None:
             return self._test_string_with_number(value)

@@ -12,6 +12,7 @@ import sys
 import threading
 import warnings
 from bisect import bisect_right
+from collections.abc import Sequence
 from functools import lru_cache
 from importlib import import_module
 from math import comb
@@ -74,6 +75,14 @@ def safe_search(expression: re.Pattern[str], text: str) -> bool:
         return prepared.search(text) is not None
     cached = _SLOW_RESULTS.get(_cache_key(prepared, text)) if _SLOW_RESULTS else None
     return _search_with_timeout(SEARCH_TIMEOUT_S, prepared, text) if cached is None else cached
+
+
+def search_all(expression: re.Pattern[str], texts: Sequence[str]) -> list[bool] | None:
+    """Return whether a pattern matches in each text, or None if any search could be slow."""
+    prepared, max_fast_length = _prepare_pattern(expression.pattern, expression.flags)
+    if max_fast_length < sys.maxsize and max(map(len, texts), default=0) > max_fast_length:
+        return None
+    return list(map(bool, map(prepared.search, texts)))
 
 
 def _cache_key(expression: re.Pattern[str], text: str) -> tuple[str, int, int, int]:

@@ -123,6 +123,8 @@ class MixedRecords(Sequence[Record]):
 
     def picked(self, indexes: Sequence[int]) -> MixedRecords:
         """Return the records at these indexes."""
+        if indexes == range(len(self)):
+            return self
         cuts = self.cuts and pick(self.cuts, indexes)
         return MixedRecords(pick(self.origins, indexes), self.raws.picked(indexes), cuts=cuts)
 

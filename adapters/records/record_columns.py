@@ -46,16 +46,22 @@ class RecordColumns(Sequence[RawRecord]):
         """Return the records as columns, converting them if necessary."""
         if isinstance(raws, RecordColumns):
             return raws
-        times, headers = [raw.timestamp for raw in raws], [raw.headers for raw in raws]
+        times = [raw.timestamp for raw in raws]
         return cls(
             (
                 [raw.offset for raw in raws],
                 times if all(times) else [-1 if at is None else at for at in times],
                 [raw.key for raw in raws],
                 [raw.value for raw in raws],
-                list(map(tuple, headers)) if any(headers) else [()] * len(raws),
+                _header_column(raws),
             )
         )
+
+    @classmethod
+    def of_values(cls, raws: Sequence[Any]) -> RecordColumns:
+        """Return only what decoding the values takes: the values and the headers."""
+        unknown = [-1] * len(raws)
+        return cls((unknown, unknown, [None] * len(raws), [raw.value for raw in raws], _header_column(raws)))
 
     def picked(self, indexes: Sequence[int]) -> RecordColumns:
         """Return the records at these indexes."""
@@ -119,6 +125,11 @@ class RecordColumns(Sequence[RawRecord]):
 
     def __iter__(self) -> Iterator[RawRecord]:
         return map(_Row._make, self.rows())
+
+
+def _header_column(raws: Sequence[RawRecord]) -> list[Headers]:
+    headers = [raw.headers for raw in raws]
+    return list(map(tuple, headers)) if any(headers) else [()] * len(raws)
 
 
 def total_length(column: Iterable[bytes | None]) -> int:

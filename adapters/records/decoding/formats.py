@@ -56,9 +56,14 @@ def is_text(data: bytes) -> bool:
     return True
 
 
-def has_control_bytes(data: bytes) -> bool:
-    """Return whether data has a binary control character anywhere. Valid UTF-8 without one is text."""
-    return _CONTROL_BYTES.search(data.translate(None, _PLAIN_BYTES)) is not None
+def decode_if_text(column: Sequence[bytes]) -> list[str] | None:
+    """Decode a column, or return None if any of its data has a binary control character or is not UTF-8."""
+    if _CONTROL_BYTES.search(b"".join(column).translate(None, _PLAIN_BYTES)):
+        return None
+    try:
+        return list(map(bytes.decode, column))
+    except UnicodeDecodeError:
+        return None
 
 
 def needs_format(data: bytes, form: DataFormat, part: RecordPart) -> bool:

@@ -95,7 +95,7 @@ def split_by_plan(
     """Split a batch by topic, and by the headers with these names, which select a schema or masks."""
     headers = records.raws.headers
     has_headers = header_names and not header_names.isdisjoint(
-        map(itemgetter(0), chain.from_iterable(headers))
+        map(itemgetter(0), chain.from_iterable(filter(None, headers)))
     )
     for topic, indexes in records.by_topic().items():
         if not has_headers:

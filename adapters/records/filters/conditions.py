@@ -10,7 +10,7 @@ import re
 from collections.abc import Callable, Sequence
 from dataclasses import field
 from functools import lru_cache
-from typing import ClassVar, Final, NamedTuple, Protocol
+from typing import Any, ClassVar, Final, NamedTuple, Protocol
 
 from ktui.adapters.common.decoded_text import DecodedText, TextForm
 from ktui.adapters.parsing.json_fields import ABSENT, Expression, try_parse_json
@@ -28,6 +28,8 @@ ReadJson = Callable[[bytes | None, Sequence[tuple[str, bytes | None]]], object]
 """A function that returns the parsed JSON of a value, given the record's headers, or ABSENT. It may raise
 `EvaluationPendingError`.
 """
+Verdicts = list[bool | None]
+"""The outcome of a condition for each record of a batch, or None for a record that must be tested alone."""
 _MAX_CACHED_KEYS: Final = 10_000
 
 
@@ -346,6 +348,8 @@ class JsonCondition:
     """Empty, because JSON can encode the same text in several ways."""
     as_displayed: Callable[[RecordContents], bool] | None = field(default=None, compare=False, repr=False)
     """The test that a running tail uses instead, which knows the format of the values."""
+    decide: Callable[[Any], Verdicts | None] | None = field(default=None, compare=False, repr=False)
+    """That test for a `ValueBatch`."""
 
     def holds(self, record: RecordContents) -> bool:
         """Return whether the record's value is JSON that satisfies the expression."""
@@ -403,6 +407,8 @@ class DisplayedCondition:
     holds: Callable[[RecordContents], bool] = field(compare=False, repr=False)
     needles: tuple[bytes, ...] = ()
     """The needles for the batches that the filter's interpreter does not need to decode."""
+    decide: Callable[[Any], Verdicts | None] | None = field(default=None, compare=False, repr=False)
+    """The test of a `ValueBatch`, if the condition has one."""
 
 
 @frozen

@@ -20,6 +20,7 @@ from ktui.adapters.records.filters.conditions import (
     KeyIs,
     ReadJson,
     RecordContents,
+    Verdicts,
 )
 from ktui.adapters.records.filters.nesting import (
     with_json_reader,
@@ -45,6 +46,8 @@ class Interpreter(Protocol):
     def needs_decoding(
         self, content: bytes, start: int, end: int, chunks: Iterable[Sequence[RecordContents]]
     ) -> bool: ...
+
+    def decide(self, records: Sequence[RecordContents]) -> Verdicts | None: ...
 
     def count_tested(self, records: Sequence[RecordContents]) -> None: ...
 

@@ -5,6 +5,8 @@ from __future__ import annotations
 import re
 from base64 import b64decode
 from collections.abc import Iterator, Sequence
+from itertools import compress, count, repeat
+from operator import contains
 from typing import Final
 
 from ktui.adapters.common.data_formats import DataFormat
@@ -53,6 +55,11 @@ class BytesFieldTest:
             and (self._condition.holds(c.PartialRecord(data, data)) or self._notations.match_binary(data))
             for data in self._select(documents)
         )
+
+    def candidates(self, stored: Sequence[bytes]) -> Iterator[int]:
+        """Yield the indexes of the uncompressed values for which `holds` can be true."""
+        for needle in self._needles:
+            yield from compress(count(), map(contains, stored, repeat(needle)))
 
     def _select(self, documents: Sequence[object]) -> Iterator[bytes]:
         """Yield the bytes that each selected value may stand for."""

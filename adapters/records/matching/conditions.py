@@ -21,6 +21,7 @@ from ktui.adapters.records.matching.byte_notations import ByteNotations
 from ktui.adapters.records.matching.fields import FieldTest
 from ktui.adapters.records.matching.key_test import KeyTest
 from ktui.adapters.records.matching.part_reader import PartReader
+from ktui.adapters.records.matching.verdicts import ValueBatch
 
 _SCALAR_TEXT: Final = re.compile(rb"[-+.0-9a-f]+")
 """Part of a number or a UUID."""
@@ -67,8 +68,7 @@ class ConditionRewriter:
                 return self._rewrite_key(condition, raw, b"")
             case c.ValueIs(bytes()) | c.ValueContains() | c.ValueMatches():
                 self.tests_values = True
-                holds = self._with_notations(raw, partial(self._test_value, raw))
-                return c.DisplayedCondition(condition, holds, condition.needles)
+                return self._rewrite_value(condition, raw)
             case c.AnyContains(text):
                 self.tests_keys = self.tests_values = True
                 self.key_tests.append(keys := KeyTest(raw, self._keys))
@@ -78,11 +78,18 @@ class ConditionRewriter:
                 return c.DisplayedCondition(condition, holds, condition.needles)
             case c.JsonCondition(expression):
                 self.tests_values = True
-                self.fields.append(FieldTest(expression))
-                return replace(raw, as_displayed=partial(self._test_field, raw, self.fields[-1]))
+                self.fields.append(field := FieldTest(expression))
+                decide = partial(ValueBatch.test_field, test=field)
+                return replace(raw, as_displayed=partial(self._test_field, raw, field), decide=decide)
             case c.HeaderIs() | c.HeaderContains() | c.HeaderMatches():
                 return self._rewrite_header(raw)
         return condition
+
+    def _rewrite_value(self, condition: c.Condition, raw: c.Condition) -> c.Condition:
+        as_text = partial(self._test_value, raw)
+        holds = self._with_notations(raw, as_text)
+        decide = partial(ValueBatch.test_text, condition=raw) if holds is as_text else None
+        return c.DisplayedCondition(condition, holds, condition.needles, decide)
 
     def _rewrite_header(self, raw: c.HeaderIs | c.HeaderContains | c.HeaderMatches) -> c.Condition:
         text = raw.value if isinstance(raw, c.HeaderIs) else raw.part

@@ -4,10 +4,12 @@ from __future__ import annotations
 
 import json
 from collections.abc import Iterator, Sequence
+from dataclasses import replace
 from difflib import get_close_matches
 from itertools import islice
-from typing import Final
+from typing import Any, Final
 
+from ktui.adapters.common.columns import map_distinct
 from ktui.adapters.common.decoded_text import TYPE_FIELD, DecodedText
 from ktui.adapters.common.formats import counted
 from ktui.adapters.parsing.json_fields import (
@@ -22,6 +24,9 @@ from ktui.adapters.parsing.json_fields import (
     WildcardStep,
     try_parse_json,
 )
+from ktui.adapters.parsing.safe_regex import RegexTimeoutError
+from ktui.adapters.records.decoding.json_members import UNREAD
+from ktui.adapters.records.filters.conditions import Verdicts
 from ktui.adapters.records.matching.bytes_fields import BytesFieldTest
 
 _MAX_EXAMINED_VALUES: Final = 20
@@ -42,6 +47,9 @@ class FieldTest:
             isinstance(expression, FieldRegexMatch) and expression.is_opposite
         )
         self._find = expression.holds if isinstance(expression, FieldExists) else expression.find
+        self._on_value = replace(expression, path=FieldPath(()))
+        """The expression for a value that has been selected already."""
+        self._has_numeric_literal = comparison is not None and _is_numeric(comparison.literal)
         self._bytes = BytesFieldTest.of(expression)
         self._examined = self._uncompared = 0
         self._last_uncompared: Sequence[object] = ()
@@ -74,6 +82,46 @@ class FieldTest:
             self._uncompared += 1
             self._last_uncompared = documents
         return self._is_negative
+
+    @property
+    def path(self) -> FieldPath:
+        return self._path
+
+    @property
+    def is_settled(self) -> bool:
+        """Return whether further values can add nothing to the explanation, unless they cannot be compared."""
+        return self.is_present and self._is_comparable
+
+    def decide(self, values: Sequence[Any], stored: Sequence[Any], reading: DecodedText | None) -> Verdicts:
+        """Return the verdicts for what the documents of a batch have at the path."""
+        outcomes = self._find_all(values)
+        if reading is not None:
+            if self._path.steps == (TYPE_FIELD,):
+                return [None] * len(values)
+            unsure = set() if all(stored) else {index for index, data in enumerate(stored) if not data}
+            if self._bytes is not None:
+                unsure.update(index for index in self._bytes.candidates(stored) if not outcomes[index])
+            if reading.underlying is not None:
+                unsure.update(index for index, value in enumerate(values) if self._may_mean_stored(value))
+            for index in unsure:
+                outcomes[index] = None
+        return [None if each is None else not each for each in outcomes] if self._is_negative else outcomes
+
+    def _find_all(self, values: Sequence[Any]) -> Verdicts:
+        expression = self._on_value
+        if isinstance(expression, FieldComparison) and (found := expression.comparator.test_all(values)):
+            return list(found)
+        find = expression.holds if isinstance(expression, FieldExists) else expression.find
+        try:
+            if set(map(type, values)) == {str}:
+                return map_distinct(find, values)
+            return [None if value is UNREAD else find(value) for value in values]
+        except RegexTimeoutError:
+            return [None] * len(values)
+
+    def _may_mean_stored(self, value: object) -> bool:
+        """Return whether the condition may apply to the raw value behind a logical type."""
+        return value is ABSENT or (self._has_numeric_literal and not isinstance(value, int | float))
 
     def with_hidden_views(self, documents: list[object], reading: DecodedText) -> list[object]:
         """Add what the path may name although the JSON lacks it: the value's type, or a logical type's raw value."""

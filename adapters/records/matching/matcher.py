@@ -25,7 +25,7 @@ from ktui.adapters.records.decoding.command_reader import CommandReader
 from ktui.adapters.records.decoding.decoder import Decoder
 from ktui.adapters.records.decoding.formats import is_text, read_scalar
 from ktui.adapters.records.decoding.stray_bytes import is_binary_key
-from ktui.adapters.records.filters.conditions import KeyIs, RecordContents, unwrap
+from ktui.adapters.records.filters.conditions import AllOf, KeyIs, RecordContents, Verdicts, unwrap
 from ktui.adapters.records.filters.filter import Filter
 from ktui.adapters.records.filters.key_words import key_filter_for
 from ktui.adapters.records.filters.needles import find_last
@@ -42,12 +42,15 @@ from ktui.adapters.records.matching.key_spellings import TypedKey
 from ktui.adapters.records.matching.key_survey import KeySurvey
 from ktui.adapters.records.matching.key_test import KeyTest, key_shape
 from ktui.adapters.records.matching.part_reader import PartReader
+from ktui.adapters.records.matching.verdicts import ValueBatch
 
 _SURVEYED_BATCHES: Final = 50
 _DECODED_FIRST: Final = 1_000
 """The number of records that are decoded before a byte search is trusted, in case a batch mixes formats."""
 _MAX_COUNTED: Final = 10_000
 """The number of undecodable values after which counting them is not worth giving up the byte search."""
+_MIN_DECIDED: Final = 16
+"""The number of records from which testing them as a batch is faster."""
 _MAX_SHAPES: Final = 100
 _MAX_KEY_HINTS: Final = 5
 _COMMAND_BATCH: Final = 200
@@ -113,8 +116,15 @@ class DisplayMatcher:
         """Return whether `needs_decoding` still has anything to find out."""
         return bool(self._readers or self._rewriter.key_tests or self._spelled)
 
+    def decide(self, records: Sequence[RecordContents]) -> Verdicts | None:
+        """Return the filter's verdicts for a batch, or None if it has none. Raises `EvaluationPendingError`."""
+        if len(records) < _MIN_DECIDED or not self._rewriter.tests_values:
+            return None
+        batch = ValueBatch(self._topic, records, self._values, self._rewriter.fields)
+        return batch.decide(AllOf(self.filter.conditions))
+
     def count_tested(self, records: Sequence[RecordContents]) -> None:
-        """Note that the filter has tested these records one by one."""
+        """Note that the filter has tested these records."""
         self._records_to_decode -= len(records)
         if self._batches_to_survey and records:
             self._batches_to_survey -= 1

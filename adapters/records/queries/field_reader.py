@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from contextlib import suppress
 from copy import copy
 from dataclasses import replace
 from datetime import UTC, datetime, timedelta
@@ -21,7 +20,7 @@ from ktui.adapters.parsing.timestamps import iso_utc
 from ktui.adapters.records.decoding.batch_reader import DecodedBatch, ReadingGroup, decode_batches
 from ktui.adapters.records.decoding.binary_keys import in_hex
 from ktui.adapters.records.decoding.decoder import Decoder
-from ktui.adapters.records.decoding.formats import as_json, has_control_bytes, is_text
+from ktui.adapters.records.decoding.formats import as_json, decode_if_text, is_text
 from ktui.adapters.records.decoding.stray_bytes import has_stray_bytes, repair_json, text_or_hex
 from ktui.adapters.records.key_values import field_views, key_value
 from ktui.adapters.records.lazy_records import MixedRecords, in_batches
@@ -276,10 +275,8 @@ def _bytes_column(column: Sequence[Any], null: FieldValue, *, is_value: bool = F
             _bytes_column([data for data in column if data is not None], null, is_value=is_value).selected()
         )
         return FieldColumn(CellKind.SELECTED, [null if data is None else next(cells) for data in column])
-    if not has_control_bytes(b"".join(column)):
-        with suppress(UnicodeDecodeError):
-            return FieldColumn(CellKind.TEXT, list(map(bytes.decode, column)))
-    return FieldColumn(CellKind.TEXT, [_readable(data, is_value=is_value) for data in column])
+    texts = decode_if_text(column) or [_readable(data, is_value=is_value) for data in column]
+    return FieldColumn(CellKind.TEXT, texts)
 
 
 def _readable(data: bytes, *, is_value: bool = False) -> str:

@@ -5,17 +5,21 @@ from __future__ import annotations
 import heapq
 import marshal
 from collections import defaultdict
-from collections.abc import Iterator
+from collections.abc import Collection, Iterable, Iterator, Sequence
+from itertools import compress
 from operator import attrgetter, countOf
-from typing import Final
+from typing import Any, Final
 
+from ktui.adapters.common.columns import group_indexes, map_distinct, pick
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.formats import counted, format_limit
+from ktui.adapters.records.lazy_records import MixedRecords
 from ktui.adapters.records.record import Record, TimestampType
 
 MAX_LATEST_BYTES: Final = 256 << 20
 _KEY_OVERHEAD: Final = 95
 _RECORD_OVERHEAD: Final = 45
+_KINDS: Final = {str(kind): kind for kind in TimestampType}
 _OLDER: Final = b"<"
 """The placeholder for a match that is only counted, and is older than the start time."""
 
@@ -33,35 +37,52 @@ class LatestRecords:
         self.matches: dict[str, int] = defaultdict(int)
         """The number of matching keys in each topic."""
 
-    def add(self, record: Record, *, is_match: bool) -> None:
-        """Replace the previous record of a key. Raises ConfigError if the matches exceed the memory limit."""
-        key, held = record.key, self._partitions[record.topic, record.partition]
-        if key is None:
-            self._without_key += 1
-            return
-        if key in held:
-            previous = held.pop(key)
-            self._bytes -= _size(key, previous)
-            self.matches[record.topic] -= previous is not None
-        if is_match or self._keeps_all_keys:
-            held[key] = packed = self._pack(record) if is_match else None
-            self._bytes += _size(key, packed)
-            self.matches[record.topic] += is_match
+    def add(self, records: MixedRecords, matches: Sequence[bool]) -> None:
+        """Replace the previous records of these keys. Raises ConfigError if the matches exceed the memory limit."""
+        places = map_distinct(attrgetter("topic", "partition"), records.origins)
+        for (topic, partition), indexes in group_indexes(places, range(len(records))).items():
+            keys = pick(records.raws.keys, indexes)
+            packed = self._pack(records.picked(indexes), pick(matches, indexes))
+            newest: dict[Any, bytes | None] = dict(zip(keys, packed, strict=True))
+            if len(newest) < len(keys):  # A key belongs at the position of its last record.
+                newest = {key: newest[key] for key in reversed(dict.fromkeys(reversed(keys)))}
+            if None in newest:
+                self._without_key += keys.count(None)
+                del newest[None]
+            held = self._partitions[topic, partition]
+            if newest:
+                self.matches[topic] += self._replace(held, newest)
         if self._bytes > MAX_LATEST_BYTES:
             self._free_memory()
 
-    def _pack(self, record: Record) -> bytes:
-        if not self._keeps_records:
-            return _OLDER if 0 <= record.timestamp < self._start_ms else b""
-        return marshal.dumps(
-            (record.offset, record.timestamp, str(record.timestamp_type), record.value, record.headers)
-        )
+    def _replace(self, held: dict[bytes, bytes | None], newest: dict[bytes, bytes | None]) -> int:
+        """Move the keys to the end with their newest records, and return by how much the matches have grown."""
+        known = list(filter(held.__contains__, newest))
+        previous = list(map(held.pop, known))
+        if not self._keeps_all_keys:
+            newest = {key: packed for key, packed in newest.items() if packed is not None}
+        held.update(newest)
+        self._bytes += _size(newest, newest.values()) - _size(known, previous)
+        return len(newest) - countOf(newest.values(), None) - (len(previous) - previous.count(None))
+
+    def _pack(self, records: MixedRecords, matches: Sequence[bool]) -> Iterable[bytes | None]:
+        raws = records.raws
+        packed: Iterator[bytes]
+        if self._keeps_records:
+            kinds = map_distinct(lambda origin: str(origin.kind), records.origins)
+            rows = zip(raws.offsets, raws.timestamps, kinds, raws.values, raws.headers, strict=True)
+            packed = map(marshal.dumps, compress(rows, matches))
+        else:
+            packed = (
+                _OLDER if 0 <= at < self._start_ms else b"" for at in compress(raws.timestamps, matches)
+            )
+        return packed if all(matches) else [next(packed) if is_match else None for is_match in matches]
 
     def _free_memory(self) -> None:
         self._keeps_all_keys = False
         for held in self._partitions.values():
-            for key in [key for key, packed in held.items() if packed is None]:
-                self._bytes -= _size(key, held.pop(key))
+            unmatched = [key for key, packed in held.items() if packed is None]
+            self._bytes -= _size(unmatched, list(map(held.pop, unmatched)))
         if self._bytes > MAX_LATEST_BYTES:
             raise ConfigError(
                 f"Too many keys: the latest records of {sum(self.matches.values()):,} keys fill the memory limit "
@@ -86,16 +107,8 @@ class LatestRecords:
         for key, packed in held.items():
             if packed:
                 offset, timestamp, kind, value, headers = marshal.loads(packed)
-                yield Record(
-                    topic=topic,
-                    partition=partition,
-                    offset=offset,
-                    timestamp=timestamp,
-                    timestamp_type=TimestampType(kind),
-                    key=key,
-                    value=value,
-                    headers=headers,
-                )
+                # Keywords would slow down a call that is made for every record.
+                yield Record(topic, partition, offset, timestamp, _KINDS[kind], key, value, headers)
 
     def count_older(self) -> int:
         """Return the number of matches that were only counted and are older than the start time."""
@@ -123,5 +136,6 @@ class LatestRecords:
         return len(split | seen.intersection(last))
 
 
-def _size(key: bytes, packed: bytes | None) -> int:
-    return _KEY_OVERHEAD + len(key) + (_RECORD_OVERHEAD + len(packed) if packed else 0)
+def _size(keys: Collection[bytes], packed: Iterable[bytes | None]) -> int:
+    records = list(map(len, filter(None, packed)))
+    return _KEY_OVERHEAD * len(keys) + sum(map(len, keys)) + _RECORD_OVERHEAD * len(records) + sum(records)

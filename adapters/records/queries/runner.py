@@ -9,15 +9,26 @@ import asyncio
 from collections import Counter
 from collections.abc import Awaitable, Callable, Iterable, Iterator, Sequence
 from dataclasses import replace
+from itertools import compress, count
+from operator import not_
 from typing import Final
 
+from ktui.adapters.common.columns import pick
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.common.formats import counted, plural
-from ktui.adapters.parsing.json_fields import EvaluationPendingError
 from ktui.adapters.parsing.safe_regex import RegexTimeoutError
 from ktui.adapters.records.decoding.decoder import Decoder
-from ktui.adapters.records.filters.conditions import KEY_CONDITIONS, AllOf, AnyOf, Condition, KeyIs
+from ktui.adapters.records.filters.batch_matches import BatchMatches
+from ktui.adapters.records.filters.conditions import (
+    KEY_CONDITIONS,
+    AllOf,
+    AnyOf,
+    Condition,
+    KeyIs,
+    RecordContents,
+)
 from ktui.adapters.records.filters.filter import Filter
+from ktui.adapters.records.lazy_records import LazyRecords, MixedRecords
 from ktui.adapters.records.matching.matcher import DisplayMatcher
 from ktui.adapters.records.queries.counter import GroupCounter
 from ktui.adapters.records.queries.field_reader import FieldReader
@@ -143,18 +154,21 @@ class QueryRunner:
 
     async def _retain(self, latest: LatestRecords, records: Sequence[Record], wanted: Filter) -> None:
         """Test the records of one topic, and let each replace the previous record of its key."""
-        for index, record in enumerate(records):
-            if self._masks.rules and (refusal := key_refusal(self._masks, record.topic, record.headers)):
+        batch = MixedRecords.of(records)
+        for headers in set(batch.raws.headers) if self._masks.rules else ():
+            if refusal := key_refusal(self._masks, records[0].topic, headers):
                 raise AdapterError(refusal)
-            while True:
-                try:
-                    # A tombstone is no result, but it shows that a key exists exactly as typed.
-                    is_match = (self._names_keys or record.value is not None) and wanted.holds(record)
-                    latest.add(record, is_match=is_match and record.value is not None)
-                    break
-                except EvaluationPendingError as pending:
-                    matcher = wanted.interpreter
-                    await (matcher.prefetch(records[index:], pending) if matcher else pending).over()
+        matches = [value is not None for value in batch.raws.values]
+        if not wanted.matches_all:
+            # A tombstone is no result, but it shows that a key exists exactly as typed.
+            indexes = range(len(batch)) if self._names_keys else list(compress(count(), matches))
+            raws: Sequence[RecordContents] = records.raws if isinstance(records, LazyRecords) else records
+            tested = BatchMatches(wanted, pick(raws, indexes))
+            for missing in tested.waits():
+                await missing.over()
+            for index in compress(indexes, map(not_, tested.verdicts)):
+                matches[index] = False
+        latest.add(batch, matches)
 
     def _filter_for(self, topic: str) -> Filter:
         """Return the conditions that the scan must not apply, because they would reveal replaced records."""
@@ -173,7 +187,7 @@ class QueryRunner:
             for wanted in self.topic_context(topic).filter, rest:
                 if isinstance(matcher := wanted.interpreter, DisplayMatcher) and matcher.prefer_exact_keys():
                     has_newer |= matcher.has_newer_similar_key
-                    for batch in in_batches(latest.matches_in(topic)):
+                    for batch in _in_lists(latest.matches_in(topic)):
                         await self._retain(latest, batch, wanted)
                         await asyncio.sleep(0)
         if dropped := before - sum(latest.matches.values()):
@@ -192,7 +206,7 @@ class QueryRunner:
             self._older = latest.count_older()
             return
         limit = self._spec.max_records
-        for batch in in_batches(latest):
+        for batch in _in_lists(latest):
             await self._emit(batch if limit is None else batch[: limit - self._matches.total()])
             if self._matches.total() == limit:
                 self._end_early(StopReason.MAX, f"Stopped after {limit} matching {plural(limit, 'record')}.")
@@ -204,7 +218,8 @@ class QueryRunner:
         if query.group:
             records = await self._select_group(records)
         if self._selects:
-            self._matches.update(record.topic for record in records)
+            records = MixedRecords.of(records)
+            self._matches.update(records.topics())
             self._older += self.state.count_older(records)
         if query.count_by is None:
             await self._output(records)
@@ -261,7 +276,7 @@ class QueryRunner:
         return view.with_conclusions() if is_final else replace(view, is_read_through=False)
 
 
-def in_batches(records: Iterable[Record]) -> Iterator[list[Record]]:
+def _in_lists(records: Iterable[Record]) -> Iterator[list[Record]]:
     """Yield the records in lists that are small enough to decode at once."""
     batch, size = [], 0
     for record in records:

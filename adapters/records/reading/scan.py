@@ -6,6 +6,7 @@ from __future__ import annotations
 
 from collections.abc import Generator, Iterator, Sequence
 from dataclasses import dataclass, field
+from itertools import compress
 from typing import Final, NamedTuple, Protocol
 
 from ktui.adapters.client.batches.aborted import AbortedTransactionFilter
@@ -21,6 +22,7 @@ from ktui.adapters.client.batches.record_batch import HEADER_BYTES, LEGACY, NOT_
 from ktui.adapters.common.errors import AdapterError, ProtocolError
 from ktui.adapters.parsing.json_fields import EvaluationPendingError
 from ktui.adapters.records.decoding.format_sample import FormatSampler
+from ktui.adapters.records.filters.batch_matches import BatchMatches
 from ktui.adapters.records.filters.conditions import KEY_CONDITIONS
 from ktui.adapters.records.filters.filter import Filter
 from ktui.adapters.records.filters.needles import find_last
@@ -183,29 +185,17 @@ def _filter_records(
 
     After a wait it resumes where it stopped, unless the filter has changed.
     """
-    record_filter: Filter | None = None
-    matching: list[RawRecord] = []
-    tested = 0
-    while True:
-        if record_filter is not scan_filter.filter:
-            record_filter, matching, tested = scan_filter.filter, [], 0
-            if record_filter.matches_all:
-                return raws
-        interpreter = record_filter.interpreter
-        try:
-            for raw in raws[tested:] if tested else raws:
-                if record_filter.holds(raw):
-                    matching.append(raw)
-                tested += 1
-        except EvaluationPendingError as missing:
-            if interpreter is not None and interpreter.uses_command:
-                yield ScanStep(0, missing=interpreter.prefetch(raws[tested:], missing))
-            else:
-                yield ScanStep(0, missing=missing)
+    while not (record_filter := scan_filter.filter).matches_all:
+        matches = BatchMatches(record_filter, raws)
+        for missing in matches.waits():
+            yield ScanStep(0, missing=missing)
+            if record_filter is not scan_filter.filter:
+                break
         else:
-            if interpreter is not None:
-                interpreter.count_tested(raws)
-            return matching
+            if record_filter.interpreter is not None:
+                record_filter.interpreter.count_tested(raws)
+            return list(compress(raws, matches.verdicts))
+    return raws
 
 
 def _is_in_offset_range(job: ScanJob, raw: RawRecord) -> bool:

@@ -11,7 +11,7 @@ from ktui.adapters.common.data_formats import AUTO_FORMATS, TEXT_FORMATS, Record
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.masking import MASK, MaskRule, Masks
 from ktui.adapters.records.decoding.decoder import Decoder
-from ktui.adapters.records.lazy_records import LazyRecords
+from ktui.adapters.records.lazy_records import LazyRecords, MixedRecords
 from ktui.adapters.records.queries import counter, latest
 from ktui.adapters.records.queries.field_reader import FieldReader
 from ktui.adapters.records.queries.field_syntax import parse_fields
@@ -108,8 +108,8 @@ def test_latest_per_key_query_counts_only_the_records_it_keeps_against_its_memor
     monkeypatch.setattr(latest, "MAX_LATEST_BYTES", 10_000)
     records = latest.LatestRecords(keeps_records=True)
     for offset in range(1_000):
-        records.add(record(offset, b"%d" % offset), is_match=False)
-        records.add(record(offset), is_match=True)
+        records.add(MixedRecords.of([record(offset, b"%d" % offset)]), [False])
+        records.add(MixedRecords.of([record(offset)]), [True])
     assert list(records) == [record(999)]
     with pytest.raises(ConfigError, match="Too many keys"):
-        records.add(record(1_000, value=bytes(10_000)), is_match=True)
+        records.add(MixedRecords.of([record(1_000, value=bytes(10_000))]), [True])
