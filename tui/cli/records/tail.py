@@ -197,9 +197,7 @@ def tail(
     chosen = _parse_field_options(fields) or (DEFAULT_FIELDS if as_csv else ())
     spec = replace(spec, query=query, wait_s=target.timeout_s)
     read = tail_topic if query.is_plain else query_topic
-    run_command(
-        lambda: read(target, spec, as_json=as_json, fields=chosen, as_csv=as_csv)
-    )
+    run_command(lambda: read(target, spec, as_json=as_json, fields=chosen, as_csv=as_csv))
 
 
 def _parse_field_options(texts: tuple[str, ...]) -> tuple[RecordField, ...]:

@@ -11,7 +11,6 @@ from types import SimpleNamespace
 import click
 import pytest
 
-from ktui.adapters.common.decoded_text import TextForm
 from ktui.adapters.records.filters.parser import parse_filter
 from ktui.adapters.records.query_spec import RecordQuery
 from ktui.adapters.records.tail_spec import TailSpec
@@ -58,7 +57,7 @@ def run(cluster: LogCluster, monkeypatch: pytest.MonkeyPatch, capfd: pytest.Capt
         command = tail_runner.tail_topic if spec.query.is_plain else tail_runner.query_topic
         context: click.Context = tail.make_context("tail", ["orders", *options])
         with context:
-            code = await command(cluster.target, spec, as_json=True, key_form=TextForm.TEXT)
+            code = await command(cluster.target, spec, as_json=True)
         summary = json.loads(capfd.readouterr().err.splitlines()[-1])
         return code, summary["matched"], [gap["kind"] for gap in summary["gaps"]]
 
