@@ -18,6 +18,7 @@ from ktui.adapters.parsing.durations import (
     collapse_whitespace,
     parse_duration_ms,
 )
+from ktui.adapters.parsing.written_dates import MONTHS, to_iso_form
 
 TIME_FORMAT_HINT: Final = "expected a time such as 2026-11-23T13:00:00Z, yesterday 13:00, 13:00 or 2h ago"
 MAX_FUTURE: Final = timedelta(days=366)
@@ -28,25 +29,17 @@ _DAY: Final = timedelta(days=1)
 _EPOCH_MS_DIGITS: Final = 13
 _EPOCH_UNITS: Final = {10: "seconds", 16: "microseconds", 19: "nanoseconds"}
 _COMPACT_DATETIME_DIGITS: Final = (12, 14)
-_MONTHS: Final = ("jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec")
 _AGO: Final = re.compile(r"-? ?(\d.*?)(?: ago)?", re.IGNORECASE | re.ASCII)
 _FRACTION: Final = r"(?:[.,]\d{1,9})?"
 _DATE_TIME: Final = re.compile(
     rf"""
     (?:(?P<day> \d{{4}}-\d\d-\d\d | \d{{8}} | \d{{4}}-?w\d\d(?:-?\d)? | today | yesterday
-        | (?:{"|".join(_MONTHS)})\ \d\d? )
+        | (?:{"|".join(MONTHS)})\ \d\d? )
        (?:[t\ ](?=\d) | (?=\ ?[a-z]) | $))?
     (?P<clock> \d\d?:\d\d(?::\d\d{_FRACTION})? | (?:(?<=t)|(?<=-\d\d\ ))\d\d(?:\d\d(?:\d\d{_FRACTION})?)? )?
     (?:\ ?(?P<zone> z | (?:utc|gmt)?(?P<offset>[+-]\d\d(?::?\d\d)?) | [a-z]{{2,5}} ))?
     """,
     re.VERBOSE | re.ASCII,
-)
-
-
-_SLASHED_DATE: Final = re.compile(r"(\d{4})/(\d\d)/(\d\d)(?!\d)", re.ASCII)
-_DATE_COMMAND_OUTPUT: Final = re.compile(
-    rf"[a-z]{{3}} ({'|'.join(_MONTHS)}) (\d\d?) (\d\d:\d\d:\d\d) ([a-z]{{2,5}}|[+-]\d\d) (\d{{4}})",
-    re.ASCII | re.IGNORECASE,
 )
 
 
@@ -63,8 +56,8 @@ def parse_timestamp_ms(text: str, now_ms: int, zone: tzinfo | None) -> int:
 
     Raises InvalidTimeError if the text is invalid, ambiguous, before 1970 or more than a year ahead.
     """
-    normalized = _normalize_pasted(collapse_whitespace(text.replace("\N{MINUS SIGN}", "-")))
     try:
+        normalized = to_iso_form(collapse_whitespace(text.replace("\N{MINUS SIGN}", "-")))
         at_ms = _parse_normalized(normalized, now_ms, zone)
         if not 0 <= at_ms <= now_ms + MAX_FUTURE // _MS:
             formatted = format_timestamp_ms(at_ms, UTC)
@@ -107,19 +100,6 @@ def iso_utc(at_ms: int) -> str:
 @lru_cache(maxsize=256)
 def _iso_minute(minute: int) -> str:
     return (_EPOCH + timedelta(minutes=minute)).isoformat(timespec="minutes").removesuffix("+00:00")
-
-
-def _normalize_pasted(text: str) -> str:
-    """Convert pasted times to ISO form: `[2026-11-23 13:00:00,123]` from broker logs, dates with slashes, and
-    `date` output.
-    """
-    if text[:1] == "[" and text[-1:] == "]":
-        text = text[1:-1].strip()
-    match = _DATE_COMMAND_OUTPUT.fullmatch(text)
-    if match is not None:
-        month = _MONTHS.index(match[1].lower()) + 1
-        return f"{match[5]}-{month:02}-{int(match[2]):02} {match[3]} {match[4]}"
-    return _SLASHED_DATE.sub(r"\1-\2-\3", text, count=1)
 
 
 def _parse_normalized(text: str, now_ms: int, zone: tzinfo | None) -> int:
@@ -208,7 +188,7 @@ def _parse_date(text: str, today: date) -> date:
     try:
         if text[0].isdigit():
             return date.fromisoformat(text.upper())
-        month, day = _MONTHS.index(text[:3]) + 1, int(text[4:])
+        month, day = MONTHS.index(text[:3]) + 1, int(text[4:])
         return date(today.year - ((month, day) > (today.month, today.day)), month, day)
     except ValueError:
         raise ValueError("no such date; expected a date such as 2026-11-23") from None
@@ -235,8 +215,6 @@ def _resolve_wall_time(wall_time: datetime, zone: tzinfo | None, name: str, *, i
 
 def _select_by_zone_name(name: str, candidates: Sequence[datetime], instants: Sequence[int]) -> int:
     """Return the candidate instant at which the zone has this abbreviation. Raises ValueError if there is none."""
-    if name in ("am", "pm"):
-        raise ValueError("the hour must be between 00 and 23")
     names = [(at.tzname() or "").lower() for at in candidates]
     if name not in names:
         raise ValueError(
