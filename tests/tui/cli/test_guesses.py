@@ -210,3 +210,10 @@ def test_help_and_version_are_commands_too(
         command_line().main(line.split(), prog_name="ktui", standalone_mode=False)
         printed.append(capsys.readouterr().out)
     assert printed[0] == printed[1] != ""
+
+
+@pytest.mark.parametrize(
+    "line", ["connect topics", "connect topic delete zz", "registry config get --topic zz"]
+)
+def test_namespace_of_another_service_is_not_dropped_before_a_kafka_noun(line: str) -> None:
+    assert f"No such command '{line.split()[1]}'" in usage_error(line)

@@ -97,6 +97,8 @@ class _Guess:
     def _in_order(self, words: list[str]) -> list[str]:
         """Return the words as NOUN VERB ARGUMENTS, without a namespace."""
         while words[0] in NAMESPACES and words[1:] and self._group(words[1]):
+            if NAMESPACES[words[0]] not in (None, self._noun(words[1])):
+                break  # Connect's topics and a registry's config are not Kafka's.
             words = words[1:]
         if words[1:] and self._noun(words[0]) is None:
             kind, _, name = words[1].partition("/")  # kubectl's TYPE/NAME

@@ -28,10 +28,14 @@ NOUNS: Final = _by_word({
 })  # fmt: skip
 """Other names for top-level commands. Plurals, and the `kafka-` and `.sh` of a script, need no entry."""
 
-NAMESPACES: Final = frozenset(
-    {"cluster", "kafka", "admin", "security", "consumer", "registry", "schema-registry", "connect"}
-)
-"""Words that other tools put before a noun, as in `rpk security acl list`."""
+NAMESPACES: Final = {
+    **dict.fromkeys(("cluster", "kafka", "admin", "security")),
+    "consumer": "group",
+    "registry": "schema",
+    "schema-registry": "schema",
+    "connect": "connector",
+}
+"""Words that other tools put before a noun, as in `rpk security acl list`, each with its only noun, if it has one."""
 
 LIST_VERBS: Final = frozenset({"list", "ls"})
 READ_VERBS: Final = LIST_VERBS | {
