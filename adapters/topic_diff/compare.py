@@ -7,6 +7,7 @@ from enum import StrEnum
 from typing import Final, NamedTuple
 
 from ktui.adapters.client.requests.config_values import ConfigSource
+from ktui.adapters.cluster.config_comparison import normalize_config_value
 from ktui.adapters.cluster.mirror_topics import internal_topics
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.common.concurrency import gather_pair
@@ -141,10 +142,5 @@ def _compare_configs(
         if first is None or second is None:
             if any(entry is not None and entry.source is ConfigSource.TOPIC for entry in entries):
                 unchecked.add(key, clusters[values.index(None)], "the broker reports no value", topic)
-        elif first != second and _items(first) != _items(second):
+        elif first != second and normalize_config_value(first) != normalize_config_value(second):
             yield Difference(topic, DifferenceKind.CONFIG, key, first, second)
-
-
-def _items(value: str) -> set[str]:
-    """Return the items of a list config, whose order does not matter: `compact,delete` is `delete,compact`."""
-    return {item.strip() for item in value.split(",")}

@@ -45,7 +45,6 @@ from ktui.adapters.changes.topics.configs import (
     format_config_with_source,
     humanize_config_value,
     mask_secret_config,
-    normalize_config_value,
     read_configs,
 )
 from ktui.adapters.changes.topics.down_broker import alter_on_controllers
@@ -58,6 +57,7 @@ from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.client.requests.config_values import ConfigResourceType, ConfigSource, ConfigValue
 from ktui.adapters.client.requests.topic_defaults import PARENTS, effective_values, topic_defaults
 from ktui.adapters.client.types import TopicDescription
+from ktui.adapters.cluster.config_comparison import normalize_config_value
 from ktui.adapters.cluster.min_isr import min_isr_strictness
 from ktui.adapters.cluster.model import MIN_ISR, Mode
 from ktui.adapters.common.addresses import Address

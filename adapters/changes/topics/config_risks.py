@@ -11,8 +11,8 @@ from collections.abc import Callable, Iterator, Mapping
 from decimal import Decimal
 from typing import Final, NamedTuple
 
-from ktui.adapters.changes.topics.configs import normalize_config_value
 from ktui.adapters.client.protocol.topic_settings import BROKER_NAMES
+from ktui.adapters.cluster.config_comparison import normalize_config_value
 from ktui.adapters.cluster.topics import TopicSettings
 from ktui.adapters.parsing.duration_text import format_exact_duration
 

@@ -5,7 +5,6 @@ from __future__ import annotations
 import re
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import replace
-from decimal import Decimal, InvalidOperation
 from functools import partial
 from typing import Any, Final
 
@@ -183,25 +182,6 @@ def _without_dynamic_value(value: ConfigValue) -> ConfigValue:
     if value.source in (ConfigSource.BROKER, ConfigSource.BROKER_DEFAULT):
         return replace(value, value=None, source=ConfigSource.UNKNOWN)
     return value
-
-
-def normalize_config_value(value: str) -> tuple[str | Decimal, ...]:
-    """Return a form of a config value that can be compared regardless of its spelling.
-
-    Brokers report `01000` as 1000, `TRUE` as true and `a, b` as a,b. Kafka 4.4 also drops a list's duplicates.
-    """
-    return tuple(dict.fromkeys(_normalize_item(part.strip()) for part in value.split(",")))
-
-
-def _normalize_item(text: str) -> str | Decimal:
-    """Return a boolean in lower case, a finite number as a Decimal, and any other text unchanged."""
-    if text.lower() in ("true", "false"):
-        return text.lower()
-    try:
-        number = Decimal(text)
-    except InvalidOperation:
-        return text
-    return number if number.is_finite() else text
 
 
 def format_config_with_source(value: ConfigValue | None) -> str:

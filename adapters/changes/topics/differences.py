@@ -8,11 +8,12 @@ from typing import NamedTuple, TypeVar
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.optional_reads import UNKNOWN, Unknown, best_effort, unknown_to_none
 from ktui.adapters.changes.topic_spec import CreateTopic, format_assignment
-from ktui.adapters.changes.topics.configs import mask_secret_config, normalize_config_value
+from ktui.adapters.changes.topics.configs import mask_secret_config
 from ktui.adapters.client.requests.config_values import ConfigValue
 from ktui.adapters.client.requests.reassignments import Reassignment
 from ktui.adapters.client.retries import may_repeat_read
 from ktui.adapters.client.types import TopicDescription
+from ktui.adapters.cluster.config_comparison import normalize_config_value
 from ktui.adapters.common.errors import AdapterError
 
 T = TypeVar("T")
