@@ -104,6 +104,8 @@ SHARDS: Final = {
     "versions": integration("versions znode_configs zookeeper_routes"),
     # Commands and generated key searches, beside the last release (`KTUI_TEST_RELEASE`, `KTUI_TEST_SEED`).
     "compare": integration("compare"),
+    # Decoding and completion with the lowest versions that `pyproject.toml` allows.
+    "lowest": integration("lowest_versions"),
     # franz-go's kfake, plain and imitating hosted services.
     "compatible": integration("kfake"),
     # Two hours of a console and a watcher, an hour of recording, and half an hour each of a busy cluster and of
