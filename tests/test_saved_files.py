@@ -23,6 +23,7 @@ from ktui.adapters.changes.groups.offsets_file import read_offsets
 from ktui.adapters.changes.reassignments.reassignment_file import read_reassignment_file
 from ktui.adapters.changes.topic_spec import CreateTopic
 from ktui.adapters.changes.topics.definition import load_definition
+from ktui.adapters.changes.topics.delete_records_file import read_cutoffs
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.schema_file import SchemaFile
@@ -183,9 +184,14 @@ def connector_properties(chance: Chance) -> str:
     return "\n".join(["# für alle", *chance.sample(lines, len(lines))]) + chance.choice(("", "\n"))
 
 
+def cutoffs(chance: Chance) -> str:
+    rows = ['{"topic": "a", "partition": 0, "offset": 5}', '{"topic": "b", "partition": 7, "offset": -1}']
+    return f'{{"partitions": [{", ".join(chance.sample(rows, 2))}],\n"version": 1}}'
+
+
 def connector_offsets(chance: Chance) -> str:
     rows = [
-        f'{{"partition": {{"kafka_topic": "ü", "kafka_partition": {part}}}, "offset": {{"kafka_offset": {offset}}}}}'
+        f'{{"partition": {{"kafka_topic": "u", "kafka_partition": {part}}}, "offset": {{"kafka_offset": {offset}}}}}'
         for part, offset in ((0, 5), (1, 7))
     ]
     return f'{{"offsets": [{", ".join(rows)}]}}'.replace(", ", chance.choice((",", ", ", "\n,\t")))
@@ -221,8 +227,9 @@ READERS: Final[dict[str, tuple[Callable[[Path], object], object, Callable[[Chanc
     "connector.json": (read_config_of_connector, S3, connector),
     "connector.properties": (read_config_of_connector, S3, connector_properties),
     "connector-offsets.json": (
-        read_connector_offsets, tuple(parse_offsets(["ü:0=5", "ü:1=7"])), connector_offsets
+        read_connector_offsets, tuple(parse_offsets(["u:0=5", "u:1=7"])), connector_offsets
     ),
+    "cutoffs.json": (lambda file: read_cutoffs(str(file)), {"a": {0: 5}, "b": {7: -1}}, cutoffs),
     "definition.json": (load_definition, CreateTopic("a", 2, 3, configs={"x": "ü"}), definition),
 }  # fmt: skip
 
@@ -233,3 +240,37 @@ def test_config_and_secret_files_parse_the_same_in_any_encoding_and_with_any_lin
 ) -> None:
     read, expected, texts = READERS[name]
     check_saved(read, expected, texts, tmp_path / name)
+
+
+@pytest.mark.parametrize(
+    ("name", "text", "cause"),
+    [
+        ("connector-offsets.json", '{"offsets": [{"partition": {"kafka_topic": null, "kafka_partition": 0}, '
+         '"offset": null}]}', "entry 1 .*kafka_topic must be a topic name"),
+        ("connector-offsets.json", '{"offsets": [{"partition": {"kafka_topic": "a", "kafka_partition": null}, '
+         '"offset": null}]}', "kafka_partition must be a whole number"),
+        ("cutoffs.json", '{"partitions": [{"topic": "a", "partition": 0}]}', "entry 1 .*offset must be a whole"),
+        ("cutoffs.json", '{"partitions": [{"topic": "a", "partition": 0, "offset": -2}]}', "at least -1"),
+        ("connector.json", '{"a": "' + "x" * (1 << 20) + '"}', "size limit of 1 MiB"),
+        ("zookeeper-client.properties", "zookeeper:\n  auth: digest:a:b", "line 1 looks like YAML"),
+    ],
+    ids=lambda value: value[:20],
+)  # fmt: skip
+def test_a_file_that_would_be_misread_is_refused_with_the_cause(
+    tmp_path: Path, name: str, text: str, cause: str
+) -> None:
+    (tmp_path / name).write_text(text)
+    with pytest.raises(ConfigError, match=cause):
+        READERS[name][0](tmp_path / name)
+
+
+def test_saved_output_of_a_reassignment_gives_its_rollback(tmp_path: Path) -> None:
+    (file := tmp_path / "execute.txt").write_text(
+        "Current partition replica assignment\n\n"
+        '{"version":1,"partitions":[{"topic":"a","partition":0,"replicas":[1,2],"log_dirs":["any","any"]}]}\n\n'
+        "Save this to use as the --reassignment-json-file option during rollback\n"
+        "Successfully started partition reassignment for a-0\n"
+    )
+    notes: list[str] = []
+    assert read_reassignment_file(file, notes.append) == {("a", 0): (1, 2)}
+    assert "rolls back" in notes[0]

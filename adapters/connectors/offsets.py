@@ -8,6 +8,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from pathlib import Path
 from typing import Any, Final
 
+from ktui.adapters.cluster.topic_names import topic_name_error
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.json_file import read_json
 from ktui.adapters.connectors.secrets import mask_credentials
@@ -77,11 +78,30 @@ def read_offsets(path: str | Path) -> tuple[SourceOffset, ...]:
         raise ConfigError(
             f'{path} contains no offsets. Expected {{"offsets": [{{"partition": {{…}}, "offset": {{…}}}}]}}.'
         )
+    for number, entry in enumerate(found, 1):
+        if (name := _invalid_sink_field(entry)) is not None:
+            kind = "a topic name" if name == _TOPIC else "a whole number"
+            raise ConfigError(f'{path}: entry {number} in "offsets": {name} must be {kind}.')
     if _MASKED_CREDENTIALS in json.dumps(document):
         raise ConfigError(
             f"{path} contains ***, a placeholder for hidden credentials. Replace it with the real value."
         )
     return found
+
+
+def _invalid_sink_field(entry: SourceOffset) -> str | None:
+    """Return the name of a field in a sink's offset that is missing or invalid. A source defines its own fields."""
+    if entry.partition.keys().isdisjoint((_TOPIC, _PARTITION)) or not entry.partition.keys() <= {
+        _TOPIC,
+        _PARTITION,
+    }:
+        return None
+    topic = entry.partition.get(_TOPIC)
+    if not isinstance(topic, str) or topic_name_error(topic):
+        return _TOPIC
+    if not str(entry.partition.get(_PARTITION)).isdecimal():
+        return _PARTITION
+    return None if entry.offset is None or str(entry.offset.get(_OFFSET)).isdecimal() else _OFFSET
 
 
 def masked_offsets_document(offsets: Iterable[SourceOffset]) -> dict[str, Any]:

@@ -92,6 +92,7 @@ EXAMPLES: Final[Mapping[str, tuple[str, ...]]] = {
         "# Delete records older than 7 days",
         "ktui topic delete-records orders --before 7d -p dev",
         "ktui topic delete-records orders --partition 3 --before-offset 5000 -p dev",
+        "ktui topic delete-records --offset-json-file offsets.json --dry-run -p dev",
     ),
     "group list": (
         "ktui group list --lag -p prod",

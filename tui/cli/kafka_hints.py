@@ -87,9 +87,7 @@ HINTS: Final[Mapping[str, Mapping[str, str]]] = {
         "--delete-config": "Use 'ktui config delete --topic TOPIC KEY'.",
         "--replication-factor": "Use 'ktui partition reassign --topic TOPIC --replication-factor N'.",
     },
-    "topic delete-records": {
-        "--offset-json-file": "Name the topic, and use --partition with --before-offset."
-    },
+    "config set": {"--add-config-file": "Pass each line of the file as a KEY=VALUE argument."},
     "group list": {
         "--state": "The state of each group is always shown.",
         "--topic": "Use 'ktui topic describe TOPIC', which lists the groups that read it.",

@@ -170,12 +170,7 @@ class AddPartitionsOperation(Operation[AddPartitions]):
                 "removed."
             )
             raise kafka_error(ErrorCode.INVALID_PARTITIONS, text)
-        added = change.count - current
-        if change.assignment is not None and len(change.assignment) != added:
-            raise ConfigError(
-                f"The replica assignment covers {counted(len(change.assignment), 'partition')}, but "
-                f"{counted(added, 'partition')} would be added."
-            )
+        change = _with_new_assignment(change, topic)
         factors = {len(partition.replicas) for partition in topic.partitions}
         factor = factors.pop() if len(factors) == 1 else None
         moves = await read_reassignments(context.admin, topic, context.target.timeout_s)
@@ -339,3 +334,19 @@ def _request_error(change: AddPartitions, result: ChangeResult) -> RequestError:
     """Convert a failed CreatePartitions result into a RequestError."""
     needs = f"Alter on topic {change.topic}"
     return refusal_error(result, f"{change.topic} was not changed", needs=needs)
+
+
+def _with_new_assignment(change: AddPartitions, topic: TopicDescription) -> AddPartitions:
+    """Keep the assignment of the new partitions. Kafka's tool also lists the existing ones, and ignores them.
+
+    Raises ConfigError if the assignment has another length.
+    """
+    added = change.count - len(topic.partitions)
+    if change.assignment is None:
+        return change
+    if len(change.assignment) not in (added, change.count):
+        raise ConfigError(
+            f"The replica assignment covers {counted(len(change.assignment), 'partition')}, but "
+            f"{counted(added, 'partition')} would be added."
+        )
+    return replace(change, assignment=change.assignment[-added:])

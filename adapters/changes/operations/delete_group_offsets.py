@@ -4,7 +4,7 @@ those topics. A share group must be empty.
 
 from __future__ import annotations
 
-from collections.abc import Collection, Mapping
+from collections.abc import Collection, Iterator, Mapping
 from dataclasses import replace
 from functools import partial
 from typing import Final
@@ -23,6 +23,7 @@ from ktui.adapters.changes.groups.recent_commits import overwrite_warnings
 from ktui.adapters.changes.operation import PlanContext
 from ktui.adapters.changes.plan import ChangePlan, PlanDraft
 from ktui.adapters.changes.preconditions import Precondition, Preconditions
+from ktui.adapters.changes.reassignments.request import parse_partitions
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.protocol.acl_operation import AclOperation
@@ -49,10 +50,16 @@ class DeleteGroupOffsets(OffsetsChange):
     """A request to delete a group's committed offsets for the given topics."""
 
     topics: tuple[str, ...]
+    """Topic names, each optionally followed by partitions, as in `orders:0,3`."""
     offsets: tuple[tuple[str, int, int], ...] = ()
     """The (topic, partition, offset) entries to delete. Set during planning."""
     is_share_group: bool = False
     """Set during planning."""
+
+    @property
+    def selection(self) -> Mapping[str, tuple[int, ...]]:
+        """Return the chosen partitions by topic, or () for a whole topic. Raises ConfigError if one is invalid."""
+        return parse_partitions(self.topics)
 
 
 class DeleteGroupOffsetsOperation(OffsetsOperation[DeleteGroupOffsets]):
@@ -73,8 +80,8 @@ class DeleteGroupOffsetsOperation(OffsetsOperation[DeleteGroupOffsets]):
     fields = (
         Field("group", "Group", metavar="GROUP", is_needed=True, is_here=True),
         Field(
-            "topics", "Topic", "Delete the offsets for this topic (repeatable).", option="--topic", metavar="TOPIC",
-            is_many=True, is_needed=True, is_here=True,
+            "topics", "Topic", "Delete the offsets for this topic or these partitions (repeatable).", option="--topic",
+            metavar="TOPIC[:P,P]", is_many=True, is_needed=True, is_here=True,
         ),
     )  # fmt: skip
     confirm_option = ("NAME", "Confirm without a prompt by repeating the group name.")
@@ -82,7 +89,7 @@ class DeleteGroupOffsetsOperation(OffsetsOperation[DeleteGroupOffsets]):
 
     def check(self, change: DeleteGroupOffsets) -> None:
         """Raise ConfigError if no topics are given."""
-        if not change.topics:
+        if not change.selection:
             raise ConfigError("Specify the topics whose offsets you want to delete.")
 
     def command_args(self, change: DeleteGroupOffsets) -> tuple[str, ...]:
@@ -97,8 +104,11 @@ class DeleteGroupOffsetsOperation(OffsetsOperation[DeleteGroupOffsets]):
     async def plan(self, context: PlanContext, change: DeleteGroupOffsets) -> PlanDraft:
         state = await require_group(context.admin, change.group)
         prefix = f"{change.group} was not changed"
-        await reject_hidden_topics(context.admin, state, change.topics, prefix)
-        keys = (key for key in state.offsets if key[0] in change.topics)
+        wanted = change.selection
+        if share_groups.is_share_group(state) and any(wanted.values()):
+            raise ConfigError(f"{prefix}: Kafka deletes a share group's offsets only for whole topics.")
+        await reject_hidden_topics(context.admin, state, tuple(wanted), prefix)
+        keys = (key for key in state.offsets if key[0] in wanted and key[1] in (wanted[key[0]] or key[1:]))
         offsets = await share_groups.restorable_offsets(context.admin, state, keys)
         chosen = tuple((*key, offset) for key, offset in sorted(offsets.items()))
         if not chosen:
@@ -107,15 +117,18 @@ class DeleteGroupOffsetsOperation(OffsetsOperation[DeleteGroupOffsets]):
         change = replace(
             change, offsets=chosen, is_share_group=share_groups.is_share_group(state), coordinator_state=state
         )
+        warnings = (
+            (_SHARE_WARNING,)
+            if change.is_share_group
+            else await overwrite_warnings(context.admin, state, tuple(wanted))
+        )
         draft = PlanDraft(
             change,
             request=f"{self._api_for(change).title}: {change.group}, {counted(len(chosen), 'partition')}",
             undo="Restore the previous offsets with `ktui group reset`. The plan and the audit log list those "
             "offsets.",
             facts=tuple(f"{topic} {index}   {offset:,} → none" for topic, index, offset in chosen[:200]),
-            warnings=(_SHARE_WARNING,)
-            if change.is_share_group
-            else await overwrite_warnings(context.admin, state, change.topics),
+            warnings=(*_skip_warnings(change.group, wanted, offsets), *warnings),
             receiver=state.coordinator_text,
             preconditions=(self._offsets_as_planned(change, state),),
         )
@@ -134,7 +147,7 @@ class DeleteGroupOffsetsOperation(OffsetsOperation[DeleteGroupOffsets]):
         )
 
     def topics(self, change: DeleteGroupOffsets) -> Collection[str]:
-        return change.topics
+        return tuple(change.selection)
 
     def keys(self, change: DeleteGroupOffsets) -> Collection[TopicPartition]:
         """Return the partitions whose offsets are deleted."""
@@ -159,11 +172,24 @@ class DeleteGroupOffsetsOperation(OffsetsOperation[DeleteGroupOffsets]):
         return f"its members are consuming {key[0]}. Stop them first" if is_consumed else None
 
 
+def _skip_warnings(
+    group: str, wanted: Mapping[str, tuple[int, ...]], found: Collection[TopicPartition]
+) -> Iterator[str]:
+    """Yield a warning that names the requested topics and partitions without an offset."""
+    topics = {topic for topic, _ in found}
+    skipped = [topic for topic, indexes in wanted.items() if not indexes and topic not in topics]
+    skipped += [
+        f"{topic}:{index}" for topic in wanted for index in wanted[topic] if (topic, index) not in found
+    ]
+    if skipped:
+        yield f"{group} has no offsets to delete for {', '.join(skipped)}."
+
+
 def _check_topics_not_consumed(state: CurrentGroup, change: DeleteGroupOffsets, prefix: str) -> None:
     """Raise RequestError if a member of the group is consuming any of the topics, or a share group has members."""
     if share_groups.is_share_group(state):
         reject_active_group(state, prefix)
-    consumed = next((topic for topic in change.topics if state.seen.reads(topic)), None)
+    consumed = next((topic for topic in change.selection if state.seen.reads(topic)), None)
     if consumed is not None:
         code = ErrorCode.GROUP_SUBSCRIBED_TO_TOPIC
         raise kafka_error(code, f"{prefix}: its members are consuming {consumed}. Stop them first.")

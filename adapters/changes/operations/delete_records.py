@@ -27,6 +27,7 @@ from ktui.adapters.changes.preconditions import Precondition, Preconditions
 from ktui.adapters.changes.reassignments.batched.verdicts import name_partitions
 from ktui.adapters.changes.refusals import refusal_error
 from ktui.adapters.changes.topic_checks import require_topic, same_topic
+from ktui.adapters.changes.topics.delete_records_file import END_OFFSET
 from ktui.adapters.changes.topics.remote_metadata import (
     OVERRIDE,
     remote_metadata_refusals,
@@ -82,6 +83,9 @@ class DeleteRecords(Change):
     """The time zone in which the cutoff time is displayed, or None for the local time zone."""
     ignores_tiered_storage: bool = False
     """Whether the topic may be the index of tiered storage."""
+    listed: Mapping[int, int] = field(default_factory=dict)
+    """The first offset to keep in each partition, from `file`, in place of `offset` or `time_ms`."""
+    file: str = ""
 
     @property
     def time_text(self) -> str:
@@ -133,7 +137,7 @@ class DeleteRecordsOperation(Operation[DeleteRecords]):
 
     def check(self, change: DeleteRecords) -> None:
         """Raise ConfigError unless there is exactly one cutoff: a non-negative offset or a time."""
-        if (change.offset is None) == (change.time_ms is None):
+        if (change.offset is not None, change.time_ms is not None, bool(change.listed)).count(True) != 1:
             raise ConfigError("Specify the offset or time before which to delete records.")
         if change.offset is not None and change.offset < 0:
             raise ConfigError(f"The offset must be 0 or greater, not {change.offset}.")
@@ -146,13 +150,13 @@ class DeleteRecordsOperation(Operation[DeleteRecords]):
         if change.offset is None:
             until = ("--before", iso_utc(change.time_ms or 0))
         chosen = (word for index in change.partitions or () for word in ("--partition", str(index)))
+        cutoffs = ("--offset-json-file", change.file) if change.listed else (*until, *chosen)
         override = (OVERRIDE.option,) if change.ignores_tiered_storage else ()
         return (
             "topic",
             "delete-records",
             Positional(change.topic),
-            *until,
-            *chosen,
+            *cutoffs,
             *override,
             "--confirm",
             change.topic,
@@ -313,9 +317,23 @@ async def _read_bounds(admin: AdminClient, change: DeleteRecords, topic: TopicDe
     bounds: _Bounds = {}
     for key in sorted(ranges):
         first, end = ranges[key].first, ranges[key].end
-        cutoff = change.offset if change.offset is not None else at_time[key]
+        if change.listed:
+            cutoff = _listed_cutoff(change, key[1], end)
+        else:
+            cutoff = change.offset if change.offset is not None else at_time[key]
         bounds[key[1]] = (first, min(max(cutoff, first), end), end)
     return bounds
+
+
+def _listed_cutoff(change: DeleteRecords, index: int, end: int) -> int:
+    """Return the file's offset for a partition. Raises RequestError if it is past the end, as Kafka does."""
+    if (offset := change.listed[index]) > end:
+        text = (
+            f"Nothing was deleted: {change.topic}-{index} ends at offset {end:,}, but {change.file} has "
+            f"{offset:,}. To delete all records, use {END_OFFSET}."
+        )
+        raise kafka_error(ErrorCode.OFFSET_OUT_OF_RANGE, text)
+    return end if offset == END_OFFSET else offset
 
 
 async def _delete_with_retries(context: ApplyContext, change: DeleteRecords) -> _PartitionResults:
@@ -435,6 +453,8 @@ def _plan_lines(bounds: _Bounds) -> Iterator[str]:
 
 
 def _why_nothing_is_deleted(change: DeleteRecords, bounds: _Bounds) -> str:
+    if change.listed:
+        return f"it has no records before the offsets in {change.file}."
     if change.time_ms is None or all(first == end for first, _, end in bounds.values()):
         return f"it has no records before {change.time_text or f'offset {change.offset}'}."
     return f"no partition starts with a record from before {change.time_text}. {_STOPS_EARLY}"

@@ -233,8 +233,10 @@ class ReassignOperation(Operation[Reassign]):
     async def plan(self, context: PlanContext, change: Reassign) -> PlanDraft:
         drain_warnings = await _check_drain(context, change)
         current = await fetch_replicas(context.admin, change.moves)
-        down = _down_brokers(context, change, current)
         running = await best_effort(fetch_reassignments(context.admin, context.target.timeout_s))
+        change = _without_unchanged(change, current, running)
+        current = {key: current[key] for key in change.moves}
+        down = _down_brokers(context, change, current)
         original = original_replicas(current, unknown_to_none(running) or {})
         brokers = _involved_brokers(change, current) & context.identity.brokers.keys()
         rates = await ExistingRates.read(context.admin, brokers)
@@ -442,6 +444,25 @@ def _pace_options(change: Reassign) -> tuple[str, ...]:
     return rollback_options(
         change.throttle, change.moves_per_broker, change.limit if change.has_limit else 1.0
     )
+
+
+def _without_unchanged(
+    change: Reassign,
+    current: Mapping[TopicPartition, Replicas],
+    running: Mapping[TopicPartition, Reassignment] | Unknown,
+) -> Reassign:
+    """Drop the partitions that already have their replicas. Raises NothingToDoError if none remains.
+
+    A partition that is being reassigned lists its old and new replicas, so the same list is a change there.
+    """
+    if running is UNKNOWN:
+        return change
+    moves = {
+        key: new for key, new in change.moves.items() if key in running or tuple(new) != tuple(current[key])
+    }
+    if not moves:
+        raise NothingToDoError(_NOTHING_TO_REASSIGN)
+    return replace(change, moves=moves)
 
 
 async def _check_drain(context: PlanContext, change: Reassign) -> tuple[str, ...]:

@@ -47,6 +47,17 @@ def infer_schema_type(values: Values) -> str | None:
     return values["kind"] or by_name
 
 
+def read_schema_text(file: str) -> str:
+    """Read a schema to send to the registry. Raises ConfigError if it is unreadable or nested too deeply."""
+    text = read_text(file)
+    try:
+        with suppress(ValueError):  # Protobuf is not JSON, and the registry reports other errors.
+            parse_commented_json(text)
+    except RecursionError:
+        raise ConfigError(f"{file} cannot be read: its lists or objects are nested too deeply.") from None
+    return text
+
+
 @frozen
 class RegisterSchema(SchemaChange):
     """A request to register a schema from a file.
@@ -91,7 +102,9 @@ class RegisterSchemaOperation(SchemaOperation[RegisterSchema]):
     def with_files(self, change: RegisterSchema) -> RegisterSchema:
         """Return the change with the schema text read from its file and the references resolved."""
         return replace(
-            change, text=read_text(change.file), uses=parse_references(change.registry, change.references)
+            change,
+            text=read_schema_text(change.file),
+            uses=parse_references(change.registry, change.references),
         )
 
     def command_args(self, change: RegisterSchema) -> tuple[str, ...]:

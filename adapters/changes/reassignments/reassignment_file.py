@@ -8,19 +8,24 @@ save.
 from __future__ import annotations
 
 import json
+import re
 from collections.abc import Callable, Mapping
 from pathlib import Path
-from typing import Final
+from typing import Any, Final
 
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.common.errors import ConfigError
-from ktui.adapters.common.json_file import read_json
+from ktui.adapters.common.json_file import parse_json_document, read_json
 from ktui.adapters.common.text_files import read_text
 from ktui.adapters.placement.model import Replicas
 
 _MAX_DIGITS: Final = 40
 _ANY: Final = "any"
 _PROPOSED: Final = "Proposed partition reassignment configuration"
+_ROLLBACK: Final = re.compile(
+    r"^Current partition replica assignment$(.*?)^Save this to use as ", re.M | re.S
+)
+"""Matches the JSON in the output of `--execute`."""
 
 
 def format_reassignment_file(
@@ -51,15 +56,7 @@ def read_reassignment_file(
 
     `notify` receives a warning if part of the file is ignored.
     """
-    try:
-        document = read_json(path)
-    except ConfigError:
-        if path.is_file() and _PROPOSED in read_text(path):
-            raise ConfigError(
-                f"{path} contains the full output of kafka-reassign-partitions --generate. Keep only the JSON "
-                f'below "{_PROPOSED}".'
-            ) from None
-        raise
+    document = _read_document(path, notify)
     rows = document.get("partitions") if isinstance(document, dict) else None
     if not isinstance(document, dict) or not isinstance(rows, list):
         raise ConfigError(f'{path} is not a reassignment file: it has no "partitions" list.')
@@ -81,6 +78,41 @@ def read_reassignment_file(
     if any(directory != _ANY for row in rows for directory in row.get("log_dirs") or ()):
         notify("log_dirs in the file is ignored: the brokers choose the log directories")
     return moves
+
+
+def read_log_dirs(path: Path) -> dict[tuple[int, str], dict[str, list[int]]]:
+    """Return the partitions, by topic, that a valid reassignment file places in each broker's named directories."""
+    placed: dict[tuple[int, str], dict[str, list[int]]] = {}
+    for row in _read_document(path, lambda _: None)["partitions"]:
+        (topic, index), replicas = _parse_entry(row)
+        for broker, directory in zip(replicas, row.get("log_dirs") or (), strict=False):
+            if directory != _ANY:
+                placed.setdefault((broker, str(directory)), {}).setdefault(topic, []).append(index)
+    return placed
+
+
+def _read_document(path: Path, notify: Callable[[str], object]) -> Any:
+    """Parse the file, or the rollback in the saved output of `--execute`. Raises ConfigError."""
+    try:
+        return read_json(path)
+    except ConfigError:
+        text = read_text(path)
+        if _PROPOSED in text:
+            raise ConfigError(
+                f"{path} contains the full output of kafka-reassign-partitions --generate. Keep only the JSON "
+                f'below "{_PROPOSED}".'
+            ) from None
+        if len(rollbacks := list(_ROLLBACK.finditer(text))) > 1:
+            raise ConfigError(
+                f"{path} contains the output of several reassignments. Keep only one."
+            ) from None
+        if not rollbacks:
+            raise
+    notify(
+        f"{path} is the output of kafka-reassign-partitions --execute, so this rolls back that reassignment"
+    )
+    lines_before = "\n" * text.count("\n", 0, rollbacks[0].start())
+    return parse_json_document(lines_before + rollbacks[0][1], path)
 
 
 def _parse_entry(row: object) -> tuple[TopicPartition, Replicas]:

@@ -83,10 +83,11 @@ class ChangeCommand(StrictCommand):
             if self.makes_changes and not any("--json" in one.opts for one in (*own, *self.params)):
                 text = "Print the plan and the outcome as JSON."
                 self.params.append(click.Option(["--json", CHANGE_JSON], is_flag=True, help=text))
+            has_confirm = any(one.name == CONFIRMED for one in self.params)
             common = reversed(getattr(self.callback, "__click_params__", []))
             self.params = [
                 *own,
-                *([] if self._handler_path else _safety_options(operation)),
+                *([] if self._handler_path or has_confirm else _safety_options(operation)),
                 *self.params,
                 *common,
             ]

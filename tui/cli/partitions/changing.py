@@ -15,6 +15,7 @@ from ktui.adapters.changes.operations.clear_throttle import ClearThrottle
 from ktui.adapters.changes.operations.elect_leaders import ElectLeaders
 from ktui.adapters.changes.operations.reassign import Reassign, ReassignOperation
 from ktui.adapters.changes.plan import ChangePlan
+from ktui.adapters.changes.reassignments.log_dir_moves import require_log_dirs_in_place
 from ktui.adapters.changes.reassignments.partition_selection import electable_partitions, selected_partitions
 from ktui.adapters.changes.reassignments.progress import fetch_reassignments
 from ktui.adapters.changes.reassignments.request import (
@@ -154,6 +155,8 @@ async def reassign(
                 return await execute_run(operator, plan, confirmed=confirmed)
             return await execute_change(operator, plan, confirmed=confirmed, tells_moves=True)
         except NothingToDoError as nothing:
+            if wanted.file is not None:
+                await require_log_dirs_in_place(operator.admin, wanted.file, {topic for topic, _ in moves})
             print_message(str(nothing))
             return ExitCode.DONE
 

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Any
 
+from ktui.adapters.changes.operations.register_schema import read_schema_text
 from ktui.adapters.common.errors import AdapterError
-from ktui.adapters.common.text_files import read_text
 from ktui.adapters.schemas.check import CandidateSchema, SchemaCheck
 from ktui.adapters.schemas.check import check_compatibility as check_schema
 from ktui.adapters.schemas.references import parse_references
@@ -31,7 +31,7 @@ async def check(
 
     An evidently mistyped subject fails the check, unless `is_new` says that it is meant to be new.
     """
-    text = read_text(file)
+    text = read_schema_text(file)
 
     def run_check() -> SchemaCheck:
         return check_schema(

@@ -5,7 +5,7 @@ from __future__ import annotations
 import time
 from collections.abc import Awaitable, Mapping
 from dataclasses import replace
-from typing import Any, Final
+from typing import TYPE_CHECKING, Any, Final
 
 import click
 
@@ -15,10 +15,14 @@ from ktui.tui.cli.changes.change_command import CONFIRMED, ChangeCommand
 from ktui.tui.cli.csv_output import csv_option
 from ktui.tui.cli.exits import run_command
 from ktui.tui.cli.help_pages import CommandGroup
+from ktui.tui.cli.option_values import input_file
 from ktui.tui.cli.options import connection_options, require_address
 from ktui.tui.cli.param_types import Bytes, Seconds
 from ktui.tui.cli.reports.gaps import allow_incomplete_option
 from ktui.tui.cli.two_clusters import resolve_clusters, source_and_target_options
+
+if TYPE_CHECKING:
+    from ktui.adapters.changes.operation import Operation
 
 _MAX_IDLE_S: Final = 3_650 * 86_400
 _if_exists_option = click.option(
@@ -373,12 +377,44 @@ alter_topic = _ConditionalCommand(
     "partition each key is written to.\n    ",
 )
 topic.add_command(_if_exists_option(alter_topic))
-delete_records = ChangeCommand(
+
+
+class _DeleteRecordsCommand(ChangeCommand):
+    """The `topic delete-records` command, which takes one topic and cutoff, or a file with any number of them."""
+
+    def run(self, operation: Operation[Any], target: ConnectionConfig, given: dict[str, Any]) -> None:
+        if given["file"] is None:
+            super().run(operation, target, {**given, CONFIRMED: next(reversed(given[CONFIRMED]), None)})
+            return
+        from ktui.tui.cli.topics.record_deletion import changes_from_file, delete_listed_records
+
+        require_address(target)
+        changes = changes_from_file(given)
+        run_command(lambda: delete_listed_records(target, changes, given[CONFIRMED]))
+
+
+delete_records = _DeleteRecordsCommand(
     "delete-records",
     "delete-records",
     """Delete the records before an offset or a time.
 
     This cannot be undone.
     """,
+    in_place_of={"topic": (click.Argument(["topic"], metavar="[TOPIC]", required=False),)},
+    besides=(
+        click.Option(
+            ["--offset-json-file", "file"],
+            metavar="FILE",
+            callback=input_file,
+            help="Delete the records before the offsets in a file in the kafka-delete-records format. "
+            "TOPIC then selects one of its topics.",
+        ),
+        click.Option(
+            ["--confirm", CONFIRMED],
+            multiple=True,
+            metavar="NAME",
+            help="Confirm without a prompt by repeating the topic name (once per topic).",
+        ),
+    ),
 )
 topic.add_command(delete_records)

@@ -145,3 +145,8 @@ async def test_unknown_reassignment_warns_without_refusing(stage, isr, is_listed
         del stage.admin.link.responses[ApiKey.LIST_PARTITION_REASSIGNMENTS]
     plan = await stage.plan(AddPartitions("orders", 3))
     assert ("too many replicas" in str(plan.warnings), plan.refusals) == (warns, ())
+
+
+async def test_assignment_may_also_list_the_existing_partitions_as_for_kafkas_tool(executor) -> None:
+    plan = await executor.plan(AddPartitions("orders", 3, ((1, 2), (1, 2), (2, 1))))
+    assert plan.change.assignment == ((2, 1),)

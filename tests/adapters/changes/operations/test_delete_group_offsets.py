@@ -10,6 +10,7 @@ from ktui.adapters.changes.operations.delete_group_offsets import DeleteGroupOff
 from ktui.adapters.changes.registry import operation_for
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.common.errors import ConfigError
 from tests.adapters.changes.operations.group_stage import Stage
 
 DELETE = DeleteGroupOffsets("billing", ("orders",))
@@ -50,3 +51,12 @@ async def test_rejection_of_every_partition_names_the_consumed_topic(stage) -> N
     stage.offsets.update({("orders", index): 7 for index in range(300)})
     stage.groups.errors[ApiKey.OFFSET_DELETE] = [ErrorCode.GROUP_SUBSCRIBED_TO_TOPIC]
     assert "consuming orders." in await stage.refused(DELETE)
+
+
+async def test_partitions_can_be_chosen_and_what_has_no_offset_is_named(stage: Stage) -> None:
+    plan = await stage.plan(DeleteGroupOffsets("billing", ("orders:1,9", "others")))
+    assert plan.change.offsets == (("orders", 1, 4),)
+    assert "billing has no offsets to delete for others, orders:9." in plan.warnings
+    stage.groups.types["billing"] = "share"
+    with pytest.raises(ConfigError, match="only for whole topics"):
+        await stage.plan(DeleteGroupOffsets("billing", ("orders:1",)))

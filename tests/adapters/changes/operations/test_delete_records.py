@@ -260,3 +260,15 @@ async def test_partition_that_the_response_omits_is_unknown(stage) -> None:
     stage.admin.put("orders", ((1,), (1,)))
     with pytest.raises(UnknownOutcomeError, match=r"omitted.* in partition 1\. .* 1 of 2"):
         await stage.do(DeleteRecords("orders", 5))
+
+
+async def test_offsets_from_a_file_apply_per_partition_and_may_not_pass_the_end(admin, operator_of) -> None:
+    with_groups(admin)
+    InMemoryCluster(admin, first=2)
+    change = DeleteRecords("orders", partitions=(0, 1), listed={0: 4, 1: -1}, file="cut.json")
+    emptied = await operator_of().plan(DeleteRecords("orders", 1_000))
+    plan = await operator_of().plan(change)
+    assert plan.change.before == {0: 4, 1: emptied.change.before[1]}
+    assert "--offset-json-file cut.json" in plan.command
+    with pytest.raises(RequestError, match=r"cut\.json has 1,000"):
+        await operator_of().plan(replace(change, listed={0: 4, 1: 1_000}))

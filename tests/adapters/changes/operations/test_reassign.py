@@ -360,7 +360,7 @@ async def test_reassignment_plan_warns_that_the_new_throttle_also_applies_to_run
 ) -> None:
     first = await operator.plan(Reassign({ORDERS: (2, 3)}, throttle=RATE, waits=False))
     await operator.apply(first, typed=first.confirmation.expected)
-    second = Reassign({("orders", 1): (2, 3)}, throttle=RATE * 10)
+    second = Reassign({("orders", 1): (3, 2)}, throttle=RATE * 10)
     assert "share the new rate" in " ".join((await operator.plan(second)).warnings)
     cluster.arrive(*ORDERS)
     assert "share the new rate" not in " ".join((await operator.plan(second)).warnings)
@@ -556,7 +556,7 @@ async def test_unwritable_rollback_file_does_not_block_the_reassignment(operator
 async def test_partly_rejected_reassignment_is_incomplete(operator, cluster) -> None:
     cluster.moving, cluster.kept = {OTHERS: ((3,), (1,))}, {OTHERS}
     outcome = await run(
-        operator, Reassign(dict.fromkeys((ORDERS, ("orders", 1), OTHERS), (2, 3)), waits=False)
+        operator, Reassign(dict.fromkeys((ORDERS, ("orders", 1), OTHERS), (3, 2)), waits=False)
     )
     assert outcome.state is OutcomeState.INCOMPLETE
     assert (" 2 partitions" in outcome.sentence, "others-0" in outcome.notes[0]) == (True, True)
@@ -698,3 +698,10 @@ async def test_replica_order_is_reported_only_if_it_stays_wrong(
     assert bool(await reassign._tidy_up(Mock(), change, {ORDERS: tuple(replicas)})) is (
         is_reordered and bool(left)
     )
+
+
+async def test_partitions_that_already_have_their_replicas_are_left_out(operator, cluster) -> None:
+    plan = await operator.plan(Reassign({ORDERS: (2, 3), ("orders", 1): (2, 3)}))
+    assert plan.change.moves == {ORDERS: (2, 3)}
+    with pytest.raises(NothingToDoError):
+        await operator.plan(Reassign({("orders", 1): (2, 3)}))

@@ -8,12 +8,16 @@ from pathlib import Path
 
 import pytest
 from aiokafka.conn import AIOKafkaConnection
+from aiokafka.errors import SaslAuthenticationFailed
 
 from ktui.adapters.authentication import token_source
 from ktui.adapters.authentication.client_properties import parse_security, read_security
+from ktui.adapters.authentication.security import Mechanism, PasswordLogin, Security, SecurityProtocol
 from ktui.adapters.client.connections.connection import Connection, ConnectionOpener
+from ktui.adapters.client.connections.reasons import describe_sasl_error
 from ktui.adapters.client.connections.request_frames import RawRequest
 from ktui.adapters.common.errors import AuthenticationError, ConnectError, ConnectionLostError, ConnectStep
+from ktui.adapters.common.secret import Secret
 from tests.adapters.client.connections.sasl_stubs import (
     AUTHENTICATE,
     HANDSHAKE,
@@ -271,3 +275,11 @@ async def test_rejected_client_secret_is_tried_only_three_times_in_half_an_hour(
                 with pytest.raises(AuthenticationError, match="HTTP 401"):
                     await opener.open(node.address, timeout_s=5)
     assert len(endpoint.received) == 3
+
+
+def test_rejected_scram_login_names_a_non_ascii_user_name_as_the_cause() -> None:
+    security = Security(
+        SecurityProtocol.SASL_PLAINTEXT, PasswordLogin(Mechanism.SCRAM_SHA_512, "Jürgen", Secret("x"))
+    )
+    error = SaslAuthenticationFailed("invalid credentials")
+    assert "rejects user names with non-ASCII" in (describe_sasl_error(error, security, ()) or "")
