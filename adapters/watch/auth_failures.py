@@ -165,10 +165,8 @@ def _revealed_credentials(security: Security) -> object:
     """Return the credentials of a security config in a comparable form, with their secrets revealed."""
     credentials = security.login
     if isinstance(credentials, PasswordLogin):
-        variants = (variant for variant in (credentials, credentials.other) if variant is not None)
-        return sorted(
-            (str(variant.mechanism), variant.username, variant.password.reveal()) for variant in variants
-        )
+        # Stored digests were computed from a list.
+        return [(str(credentials.mechanism), credentials.username, credentials.password.reveal())]
     settings: object = credentials
     if isinstance(credentials, OAuthLogin):
         settings = credentials.token_url, credentials.client_id, credentials.client_secret.reveal()
