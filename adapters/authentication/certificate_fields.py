@@ -21,10 +21,11 @@ class CertificateFields(NamedTuple):
 def read_certificate_fields(der: bytes) -> CertificateFields | None:
     """Return the fields of a DER certificate, or None if it cannot be parsed."""
     from cryptography import x509
+    from cryptography.x509.oid import ExtendedKeyUsageOID
 
     # Old CAs break rules that OpenSSL does not enforce, and a user cannot change them.
     warnings.filterwarnings("ignore", module=__name__)
-    client_usages = {x509.ExtendedKeyUsageOID.CLIENT_AUTH, x509.ExtendedKeyUsageOID.ANY_EXTENDED_KEY_USAGE}
+    client_usages = {ExtendedKeyUsageOID.CLIENT_AUTH, ExtendedKeyUsageOID.ANY_EXTENDED_KEY_USAGE}
     try:
         parsed = x509.load_der_x509_certificate(der)
         usages = [one.value for one in parsed.extensions if isinstance(one.value, x509.ExtendedKeyUsage)]

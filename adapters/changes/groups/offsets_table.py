@@ -77,7 +77,7 @@ def read_rows(text: str, groups: Collection[str]) -> Iterator[OffsetRow]:
 
 def _find_start(text: str, groups: Collection[str]) -> tuple[str, _Row | None]:
     """Return the separator that gives the earliest header or row of data, and that row."""
-    found = []
+    found: list[tuple[str, _Row]] = []
     for separator in _SEPARATORS:
         if separator == _ALIGNED and found:
             break
