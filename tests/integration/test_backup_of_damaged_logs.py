@@ -84,7 +84,7 @@ def test_damage_is_a_gap_that_keeps_the_topic_from_being_deleted(
     with segment.open("r+b") as file:
         file.seek(position + byte)
         file.write(bytes(61) if mask == ZEROED else bytes([data[position + byte] ^ mask]))
-    offsets, summary = tail(real, topic, code=0 if case == "middle-control" else 2)
+    offsets, summary = tail(real, topic, code=2)
     assert offsets == [offset for offset in range(100) if offset not in lost]
     assert (summary["complete"], summary["offsets"]["unreadable"]) == (False, len(lost))
     refusal = real.refused(3, "topic", "delete", topic, "--backup", str(real.state), "--confirm", topic)

@@ -204,4 +204,4 @@ def test_search_is_right_and_differs_only_where_the_release_was_wrong(topic, pai
         assert selection(new) == truth, f"{words}: the release selects {selection(old)}\n{new.stderr}"
         if selection(old) == truth:
             assert not unexpected(words, old, new, pair.old_version), words
-        assert new.code == 0, new.stderr
+        assert new.code == (0 if search.is_complete else 2), new.stderr

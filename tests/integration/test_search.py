@@ -51,7 +51,7 @@ def test_multi_topic_search_by_key_or_trace_id_prints_its_matches_in_timestamp_o
     assert [line.split()[1:3] for line in by_key.stdout.splitlines()][1:] == [["+1.5s", first]]
     assert by_key.stdout.split()[1] == last
     assert f"Found in 2 of 3 topics; not in {gap} since 2" in by_key.stderr
-    assert "6 of 12 partitions in 3 topics" in by_key.stderr
+    assert ", 12 partitions in 3 topics" in by_key.stderr
 
     by_trace = run(cluster, *steps, "--trace", TRACE, "--where", "order = 43", "--json")
     assert [json.loads(line)["topic"] for line in by_trace.stdout.splitlines()] == [last, first]
@@ -86,9 +86,11 @@ def test_search_is_reported_as_incomplete_if_an_open_transaction_blocks_later_re
         other.flush()
         pen.write(None, b"wanted", partition=0)
         pen.flush()
-        summary = json.loads(run(cluster, first, gap, "--where", "wanted", "--json").stderr)
+        blocked = run(cluster, first, gap, "--where", "wanted", "--json", "--timeout", "3")
     finally:
         other.producer.abort_transaction(SERVER_PATIENCE_S)
+    summary = json.loads(blocked.stderr)
+    assert blocked.returncode == 2
     assert (summary["no_match_in"], summary["held_back"], summary["complete"]) == ([first], 2, False)
 
 

@@ -109,8 +109,8 @@ def test_record_count_includes_only_committed_records_by_default(
     producer.begin_transaction()
     topic.pen.write(b"k", b"v")
     done = topic.tail("--count")
-    assert (done.stdout, "open transaction" in done.stderr) == ("at least 90\n", True)
-    assert topic.json("--count") == {"count": 90, "complete": False}
+    assert (done.stdout, "not committed yet" in done.stderr) == ("90\n", True)
+    assert topic.json("--count") == {"count": 90, "complete": True}
     producer.abort_transaction()
 
 

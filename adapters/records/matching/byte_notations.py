@@ -47,7 +47,7 @@ class ByteNotations:
         """The bytes behind the escapes that ktui prints."""
         self.needles = [*self._binary, *self.unescaped, *(self._digits.needles if self._digits else ())]
         """Byte strings of which uncompressed data contains one if it matches. Most searches have none."""
-        spelled = filter(None, [*self._binary, self._digits and self._digits.whole])
+        spelled = filter(None, [*self._binary, self._digits.whole if self._digits else b""])
         self.as_base64 = [_as_field(data) for data in spelled]
         """The texts that JSON shows for a field with the bytes."""
 
