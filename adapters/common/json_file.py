@@ -29,7 +29,7 @@ def parse_json_document(text: str | bytes, path: str | Path, *, numbers_as_text:
         document: object = json.loads(text, object_pairs_hook=_build_object, **number_parsers)
     except json.JSONDecodeError as error:
         location = f"line {error.lineno}, column {error.colno}"
-        raise ConfigError(f"{path} is not valid JSON: {location}: {_lowercase_first(error.msg)}.") from None
+        raise ConfigError(f"{path} is not valid JSON: {location}: {_syntax_problem(error)}.") from None
     except UnicodeDecodeError as error:
         raise encoding_error(error, str(path)) from None
     except _DuplicateKeyError as error:
@@ -56,5 +56,11 @@ def _build_object(pairs: list[tuple[str, object]]) -> dict[str, object]:
     return fields
 
 
-def _lowercase_first(message: str) -> str:
-    return message[:1].lower() + message[1:]
+def _syntax_problem(error: json.JSONDecodeError) -> str:
+    """Return the parser's message, with the cause if it is a usual result of editing by hand."""
+    message = error.msg[:1].lower() + error.msg[1:]
+    if error.doc.startswith(("//", "/*", "#", "```"), error.pos):
+        return f"{message}. Remove the comment or code fence"
+    if error.doc.startswith(("]", "}"), error.pos) and error.doc[: error.pos].rstrip().endswith(","):
+        return f"{message}. Remove the trailing comma"
+    return message

@@ -15,6 +15,10 @@ _FORMATS: Final = (
     ("XML", r"<"),
     ("TOML or INI", r"""\[|["'][\w.-]++["'] *+="""),
     ("YAML", r"""[\w-]++:$|- |---$|["']?[\w.-]++["']?: ++(?:["'[]|[|>][-+]?$)"""),
+    (
+        "TOML with a quoted value",
+        r"""[\w.-]++ *+= *+["'](?:\d++|true|false)["']$|connector\.class *+= *+["']""",
+    ),
     ("an environment file", r"(?:export )?[A-Z]++_[A-Z_]++="),
     ("plain text", r"[^\s.=:\\]++(?!\s*+[=:])(?:\s|$)"),
 )

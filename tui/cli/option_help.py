@@ -30,7 +30,8 @@ def with_limits_in_words(message: str, parameter: click.Parameter | None) -> str
     """Reword the error for a value that is out of range."""
     if parameter is None or not isinstance(kind := parameter.type, click.IntRange | click.FloatRange):
         return message
-    return re.sub(rf"[\d.-]+ is not in the range {_RANGE}", f"must be {_limits(kind)}.", message)
+    unit = " A plain number means seconds." if kind.name == "duration" else ""
+    return re.sub(rf"[\d.-]+ is not in the range {_RANGE}", f"must be {_limits(kind)}.{unit}", message)
 
 
 def _limits(kind: click.IntRange | click.FloatRange) -> str:

@@ -23,6 +23,7 @@ _HEADINGS: Final = {
 }
 """The headings of each column, in lower case and without other characters than letters."""
 _ENDS_WITH_NUMBER: Final = re.compile(r"[\s,;=][\d.]+$")
+_NUMBER: Final = re.compile(r"\d+(?:[.,]0+)?")
 _EXPECTED: Final = "expected topic,partition,offset, or a header that names these columns"
 
 
@@ -83,7 +84,7 @@ def _find_start(text: str, groups: Collection[str]) -> tuple[str, _Row | None]:
             break
         with contextlib.suppress(RowError):  # The quotes fit another separator, or are reported later.
             for row in _split_rows(text, separator):
-                is_data = separator != _ALIGNED and len(row.cells) > 2 and row.cells[-2].isdigit()
+                is_data = separator != _ALIGNED and len(row.cells) > 2 and _NUMBER.fullmatch(row.cells[-2])
                 if _is_header(row) or (is_data and not _is_comment(row, groups)):
                     found.append((separator, row))
                     break

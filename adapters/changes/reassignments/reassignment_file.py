@@ -22,9 +22,7 @@ from ktui.adapters.placement.model import Replicas
 _MAX_DIGITS: Final = 40
 _ANY: Final = "any"
 _PROPOSED: Final = "Proposed partition reassignment configuration"
-_ROLLBACK: Final = re.compile(
-    r"^Current partition replica assignment$(.*?)^Save this to use as ", re.M | re.S
-)
+_ROLLBACK: Final = re.compile(r"Current partition replica assignment(.*?)^Save this to use as ", re.M | re.S)
 """Matches the JSON in the output of `--execute`."""
 
 

@@ -108,7 +108,7 @@ def load_definition(path: Path) -> CreateTopic:
             None if document["replication_factor"] is None else int(document["replication_factor"]),
             configs={str(key): str(value) for key, value in (document["configs"] or {}).items()},
         )
-    except (ValueError, KeyError, TypeError, AttributeError) as error:
+    except (ValueError, KeyError, TypeError, AttributeError, OverflowError) as error:
         raise ConfigError(f"{path} is not a saved topic definition.") from error
 
 

@@ -102,6 +102,7 @@ def test_invalid_offsets_file_error_names_the_line(
         "Offsets before the release,,\n,,\nTopic,Partition,Offset\ninv,0,950\ninv,1,1200",
         "Offsets before the release\ninv,0,950\ninv,1,1200",
         "# 5 Jan\ninv,0,950\n#inv,1,7\ninv,1,1200.0",
+        "inv,0.0,950.0\ninv,1.0,1200.0",
         "# topic,offset,partition\ninv,950,0\ninv,1200,1",
         "sep=;\npartition;topic;offset\n0;inv;950\n1;inv;1200",
         'topic,partition,offset,note\ninv,0,950,"two\nlines"\ninv,1,1200,',
