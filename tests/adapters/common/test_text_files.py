@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import codecs
+import io
 import os
 import random
 from pathlib import Path
@@ -10,7 +11,7 @@ from pathlib import Path
 import pytest
 
 from ktui.adapters.common.errors import ConfigError
-from ktui.adapters.common.text_files import decode_text_file, is_utf_16, read_text
+from ktui.adapters.common.text_files import STANDARD_INPUT, decode_text_file, is_utf_16, read_text
 
 LETTERS = 'ab=" {}\tü€😀\n'
 
@@ -63,3 +64,9 @@ def test_text_read_from_a_pipe_is_cached_for_a_second_read() -> None:
         assert [read_text(f"/dev/fd/{reading}") for _ in range(2)] == ["client.rack=eu-1a"] * 2
     finally:
         os.close(reading)
+
+
+def test_standard_input_can_be_read_twice(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("ktui.adapters.common.text_files._pipe_contents", {})
+    monkeypatch.setattr("sys.stdin", io.TextIOWrapper(io.BytesIO(b"inv,0,5\r\n")))
+    assert [read_text(STANDARD_INPUT) for _ in range(2)] == ["inv,0,5\n"] * 2

@@ -34,6 +34,8 @@ def check_values(context: click.Context) -> None:
     command, given = context.command, context.params
     if given.get("exports"):  # Exporting the current offsets takes no reset target.
         return
+    if command.name == "delete-records" and given["file"]:  # The file has the topics and offsets.
+        return
     if isinstance(command, ChangeCommand):
         operation = OPERATIONS_BY_NAME[command._operation]
         if not any(getattr(field, "is_secret", False) for field in operation.fields):
