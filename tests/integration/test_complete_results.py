@@ -62,8 +62,8 @@ READS: Final = {
     "quota list": "quotas.entity.user",
 }
 """Each command, with the path to the values in its JSON output that must all be there."""
-OTHER_SERVERS: Final = {"topic diff", "mirror status", "connector list", "schema list"}
-"""The commands that need a second cluster, Kafka Connect or a Schema Registry. Their own tests inject the faults."""
+TESTED_ELSEWHERE: Final = {"topic diff", "mirror status", "connector list", "schema list", "topic backup"}
+"""The commands that need another server or write a file. Their own tests inject the faults."""
 
 
 class Result(NamedTuple):
@@ -152,7 +152,7 @@ def lengthen_load(real: Real, broker: int) -> None:
 
 def test_the_walk_covers_every_command_that_can_be_incomplete() -> None:
     named = {name for name in COMMANDS if any(f"{line} ".startswith(f"{name} ") for line in READS)}
-    assert {name for name in COMMANDS if "--allow-incomplete" in flags_of(name)} <= named | OTHER_SERVERS
+    assert {name for name in COMMANDS if "--allow-incomplete" in flags_of(name)} <= named | TESTED_ELSEWHERE
 
 
 @pytest.mark.parametrize("mode", KINDS)
