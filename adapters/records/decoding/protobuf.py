@@ -9,7 +9,7 @@ from __future__ import annotations
 import base64
 import binascii
 import json
-from collections.abc import Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import replace
 from functools import cache
 from hashlib import blake2b
@@ -17,8 +17,9 @@ from typing import Any, Final
 
 from google.protobuf import descriptor_pb2, descriptor_pool, json_format, message, message_factory
 
-from ktui.adapters.common.decoded_text import SchemaReader
+from ktui.adapters.common.decoded_text import DecodedPayloads, SchemaReader
 from ktui.adapters.common.exact_json import dump_exact_json
+from ktui.adapters.common.json_columns import dump_plain_json
 from ktui.adapters.common.schema_ids import type_reference
 from ktui.adapters.records.decoding.connect_types import convert, read_logical
 from ktui.adapters.records.decoding.protobuf_builtins import BUILTIN_DESCRIPTORS
@@ -62,7 +63,36 @@ def create_reader(schema: Schema) -> SchemaReader:
     file, pool = build_file_descriptor(schema)
     writer = ProtobufJsonWriter(pool)
     messages = list(file.message_types_by_name.values())
-    default_path = _FIRST_MESSAGE_PATH if schema.message is None else find_message(file, schema.message)[0]
+    resolve_class = _class_resolver(file, schema.message)
+    has_floats = any(map(_may_have_floats, _reachable_messages(messages)))
+
+    def parse(payload: bytes) -> Any:
+        kind, start = resolve_class(payload)
+        return kind.FromString(payload[start:])
+
+    def dump_all(contents: Sequence[Any]) -> list[str]:
+        documents = list(map(writer.to_json, contents))
+        return list(map(_ENCODER.encode, documents)) if has_floats else dump_plain_json(documents)
+
+    def read_many(payloads: Sequence[bytes]) -> DecodedPayloads:
+        contents = list(map(parse, payloads))
+        texts = dump_all(contents)
+        return DecodedPayloads(texts, [(type(each), _discard_unknown_fields(each)) for each in contents])
+
+    reader = SchemaReader(
+        lambda payload: dump_all([parse(payload)])[0],
+        lambda payload: str(resolve_class(payload)[0].DESCRIPTOR.full_name),
+        _fingerprint(messages),
+        has_unknown_fields=lambda payload: _discard_unknown_fields(parse(payload)),
+        read_many=read_many,
+    )
+    return _with_connect_types(reader, messages)
+
+
+def _class_resolver(file: Any, default_message: str | None) -> Callable[[bytes], tuple[Any, int]]:
+    """Return a function that finds the message class of a payload, and the offset at which the message starts."""
+    messages = list(file.message_types_by_name.values())
+    default_path = _FIRST_MESSAGE_PATH if default_message is None else find_message(file, default_message)[0]
 
     @cache
     def class_at(path: tuple[int, ...]) -> Any:
@@ -79,7 +109,6 @@ def create_reader(schema: Schema) -> SchemaReader:
         return min(nested, key=len, default=None) or find_message(file, name)[0]
 
     def resolve_class(payload: bytes) -> tuple[Any, int]:
-        """Return the message class for a payload, and the offset at which the message starts."""
         if payload[:1] == b"\0":
             return class_at(default_path), 1
         if reference := type_reference(payload):
@@ -87,25 +116,31 @@ def create_reader(schema: Schema) -> SchemaReader:
         path, start = message_path(payload)
         return class_at(default_path if path == _FIRST_MESSAGE_PATH else path), start
 
-    def read_underlying(payload: bytes) -> str:
-        kind, start = resolve_class(payload)
-        content = writer.to_json(kind.FromString(payload[start:]))
-        return _ENCODER.encode(content)
-
-    reader = SchemaReader(
-        read_underlying,
-        lambda payload: str(resolve_class(payload)[0].DESCRIPTOR.full_name),
-        _fingerprint(messages),
-        has_unknown_fields=lambda payload: _has_unknown_fields(payload, *resolve_class(payload)),
-    )
-    return _with_connect_types(reader, messages)
+    return resolve_class
 
 
-def _has_unknown_fields(payload: bytes, kind: Any, start: int) -> bool:
-    content = kind.FromString(payload[start:])
+def _discard_unknown_fields(content: Any) -> bool:
+    """Remove the fields that a message's schema lacks, and return whether there were any."""
     size = len(content.SerializePartialToString())
     content.DiscardUnknownFields()
     return len(content.SerializePartialToString()) != size
+
+
+def _reachable_messages(messages: Iterable[Any]) -> Iterable[Any]:
+    """Return the descriptors of the messages, of those nested in them, and of those that their fields refer to."""
+    reached: dict[str, Any] = {}
+    pending = [found for _, found in _walk_messages(messages, ())]
+    while pending:
+        found = pending.pop()
+        if found.full_name not in reached:
+            reached[found.full_name] = found
+            pending += [each.message_type for each in found.fields if each.message_type]
+    return reached.values()
+
+
+def _may_have_floats(found: Any) -> bool:
+    is_open = found.full_name == "google.protobuf.Any" or bool(found.extension_ranges)
+    return is_open or any(each.type in (each.TYPE_FLOAT, each.TYPE_DOUBLE) for each in found.fields)
 
 
 def _describe_values(field: Any) -> str:
@@ -117,15 +152,12 @@ def _describe_values(field: Any) -> str:
 
 def _fingerprint(messages: Iterable[Any]) -> str:
     """Return a hash that is equal for schemas whose messages have the same field numbers, names and types."""
-    layouts: dict[str, list[tuple[int, str, int, str]]] = {}
-    pending = [found for _, found in _walk_messages(messages, ())]
-    while pending:
-        found = pending.pop()
-        if found.full_name not in layouts:
-            layouts[found.full_name] = sorted(
-                (each.number, each.name, each.type, _describe_values(each)) for each in found.fields
-            )
-            pending += [each.message_type for each in found.fields if each.message_type]
+    layouts = {
+        found.full_name: sorted(
+            (each.number, each.name, each.type, _describe_values(each)) for each in found.fields
+        )
+        for found in _reachable_messages(messages)
+    }
     return blake2b(json.dumps(layouts, sort_keys=True).encode(), digest_size=8).hexdigest()
 
 
@@ -137,7 +169,9 @@ def _with_connect_types(reader: SchemaReader, messages: Iterable[Any]) -> Schema
         content = json.loads(reader(payload))
         return dump_exact_json(convert(content, types.get(reader.type_of(payload)), read_logical))
 
-    return replace(reader, read=read, read_underlying=reader.read) if any(types.values()) else reader
+    if not any(types.values()):
+        return reader
+    return replace(reader, read=read, read_underlying=reader.read, read_many=None)
 
 
 def find_message(file: Any, name: str | None) -> tuple[tuple[int, ...], Any]:

@@ -4,5 +4,5 @@ A tail uses no consumer group, offset commits or fetch sessions. A partition mov
 the old reader has processed everything it fetched, so each record arrives once and in order. Records of aborted
 transactions are hidden unless requested, and offsets behind an open transaction are counted.
 
-Start with `start.py`, which starts a tail, then `engine.py` (the coordinator) and `reader.py`.
+Start with `start.py`, which starts a tail, then `engine.py` (the coordinator), `reader.py` and `scanner.py`.
 """

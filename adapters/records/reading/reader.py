@@ -8,11 +8,9 @@ from contextlib import contextmanager
 from time import monotonic
 from typing import Final, NamedTuple
 
-from ktui.adapters.client.connections.frame_reader import recycle_buffer
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.connections.pool import NodeLink
 from ktui.adapters.client.connections.response_times import timed
-from ktui.adapters.client.fetching.account import account_for_offsets
 from ktui.adapters.client.fetching.failures import TRUNCATED_SEGMENT_HINT
 from ktui.adapters.client.fetching.inspection import Probe
 from ktui.adapters.client.fetching.record_set import RecordSet
@@ -34,17 +32,11 @@ from ktui.adapters.common.errors import (
     NotSupportedError,
     WrongClusterError,
 )
-from ktui.adapters.common.idle_ui import wait_for_idle_ui
-from ktui.adapters.common.steps import StepTimer
-from ktui.adapters.parsing.safe_regex import RegexTimeoutError
-from ktui.adapters.records.decoding.command import DecoderCommandError
 from ktui.adapters.records.reading.context import TailContext
 from ktui.adapters.records.reading.lookup import TopicLookup
 from ktui.adapters.records.reading.partition_cursor import PartitionCursor
-from ktui.adapters.records.reading.scan import ScanJob, ScanStep, scan
-from ktui.adapters.records.reading.undecodable import NO_TIME
-from ktui.adapters.records.tail_spec import Delivery, Isolation
-from ktui.adapters.records.tail_start import Offset
+from ktui.adapters.records.reading.scanner import ResponseScanner
+from ktui.adapters.records.tail_spec import Isolation
 
 MAX_WAIT_MS: Final = 500
 FETCH_TIMEOUT_S: Final = 10.0
@@ -60,8 +52,6 @@ quiet topic are not delayed.
 """
 _BUSY_WINDOW_S: Final = 0.15
 """The time within which a busy partition's next response is expected. Other partitions wait for it to keep order."""
-_YIELD_S: Final = 0.001
-"""The pause between scan steps of a following tail, which lets the UI thread run."""
 _MIN_FETCH_BYTES: Final = 1 << 16
 _MAX_FETCH_BYTES: Final = 1 << 30
 _INITIAL_FETCH_BYTES: Final = 1 << 18
@@ -98,6 +88,7 @@ class BrokerReader:
         self._context = run
         self._link = link
         self._lookup = lookup
+        self._scanner = ResponseScanner(run)
         self._verifier = FetchVerifier(read_committed=run.spec.isolation is Isolation.READ_COMMITTED)
         self._node_link = link if isinstance(link, NodeLink) else None
         self._fetch_timeout = asyncio.timeout(None)
@@ -110,17 +101,17 @@ class BrokerReader:
 
     async def read(self) -> None:
         """Fetch and scan until this broker has no partitions left to read."""
-        scan_task: asyncio.Task[None] | None = None
+        scanner = self._scanner
         try:
             while True:
                 generation, cursors = self._context.generation, self._claim_partitions()
-                if not cursors and scan_task is None:
+                if not cursors and scanner.is_idle:
                     return
                 fetched = (self._take_probed(cursors) or await self._fetch(cursors)) if cursors else None
                 self._context.wake_delivery()
-                if scan_task is not None:
-                    await scan_task
-                    scan_task = None
+                if not cursors:
+                    await scanner.wait_for_room()
+                await scanner.finish()
                 self._release_partitions()
                 if (
                     fetched is None
@@ -129,13 +120,11 @@ class BrokerReader:
                 ):
                     continue
                 if sets := self._process_response(fetched, cursors):
-                    scan_task = asyncio.create_task(self._scan_or_fail(sets, generation))
+                    scanner.start(sets)
                 if fetched.response.throttle_ms > 0:
                     await self._wait_out_throttle(fetched.response.throttle_ms / 1000)
         finally:
-            if scan_task is not None:
-                scan_task.cancel()
-                await asyncio.wait([scan_task])
+            await scanner.close()
             for cursor in self._context.cursors.values():
                 if cursor.holder is self:
                     cursor.release()
@@ -156,12 +145,16 @@ class BrokerReader:
             return []
         now = asyncio.get_running_loop().time()
         claimed = [cursor for cursor in self._context.cursors.values() if self._can_fetch(cursor, now)]
-        claimed = [cursor for cursor in claimed if not self._context.order.is_full(cursor.partition)]
+        claimed = [cursor for cursor in claimed if not self._must_wait(cursor.partition)]
         own = self._context.key_cursor
         claimed.sort(key=lambda one: (one is not own, one.partition <= self._last_served, one.partition))
         for cursor in claimed:
             cursor.holder = self
         return claimed
+
+    def _must_wait(self, partition: int) -> bool:
+        """Return whether enough of the partition's records wait for their turn already."""
+        return self._context.order.is_full(partition) or self._scanner.is_paused(partition)
 
     def _can_fetch(self, cursor: PartitionCursor, now: float) -> bool:
         """Return whether this reader may fetch the partition now."""
@@ -181,7 +174,8 @@ class BrokerReader:
         """Release the partitions that this reader can no longer fetch, so that other readers can take them."""
         now = asyncio.get_running_loop().time()
         for cursor in self._context.cursors.values():
-            if cursor.holder is self and not self._can_fetch(cursor, now):
+            is_scanned = cursor.holder is self and not self._scanner.is_paused(cursor.partition)
+            if is_scanned and not self._can_fetch(cursor, now):
                 cursor.holder = None
                 self._context.wake.set()
 
@@ -406,7 +400,9 @@ class BrokerReader:
         context.measure_batches(batches)
         self._last_served, cursor.max_bytes = cursor.partition, 0
         cursor.busy_until = asyncio.get_running_loop().time() + _BUSY_WINDOW_S
-        cursor.pending_from, cursor.position = fetched.offset, fetched.next_offset
+        cursor.position = fetched.next_offset
+        if cursor.pending_from is None:
+            cursor.pending_from = fetched.offset
         # Offsets without batches may span leader epochs, so an earlier epoch would make the log look truncated.
         epoch = batches[-1].epoch if batches and batches[-1].last_offset + 1 == cursor.position else NOTHING
         # No checksum covers a batch's epoch, and a broker rejects every fetch that names one from the future.
@@ -447,98 +443,3 @@ class BrokerReader:
         self._context.note(f"Broker {self.node} throttled this client for {seconds:.3g}s (quota exceeded).")
         self._context.budget.record_throttle(seconds)
         await asyncio.sleep(seconds)
-
-    async def _scan_or_fail(self, sets: Sequence[RecordSet], generation: int) -> None:
-        """Scan the records, and fail the tail if a regular expression takes too long or a decoder command fails."""
-        await wait_for_idle_ui()
-        try:
-            await self._scan_sets(sets, generation)
-        except DecoderCommandError as error:
-            self._context.fail(error)
-        except RegexTimeoutError as error:
-            self._context.fail(AdapterError(str(error)))
-
-    async def _scan_sets(self, sets: Sequence[RecordSet], generation: int) -> None:
-        """Filter the fetched batches and queue the matches for delivery, yielding to the event loop between steps."""
-        context, pace = self._context, StepTimer()
-        pause_s = _YIELD_S if context.spec.follows else 0
-        for fetched in sets:
-            context.sample_formats(fetched.data, fetched.visible)
-        for fetched in sets:
-            cursor = context.cursors.get(fetched.header.partition)
-            if cursor is None or context.generation != generation:
-                return
-            job, seen = self._begin_scan(cursor, fetched), 0
-            for step in scan(job, context):
-                if context.generation != generation:
-                    return
-                if step.missing is not None:
-                    await step.missing.over()
-                context.count_seen(step.seen)
-                seen += step.seen
-                if context.generation == generation:
-                    cursor.seen += step.seen
-                if step.damage is not None:
-                    self._report_damage(job.partition, step.damage)
-                if step.matched:
-                    context.record_match(cursor)
-                if step.matched or job.counts_only:
-                    await self._pass_on_matches(job, step)
-                if pace.is_over():
-                    await asyncio.sleep(pause_s)
-                    pace.restart()
-            if context.generation == generation:
-                cursor.offsets = cursor.offsets.plus(
-                    account_for_offsets(fetched, job.stop).after_reading(seen)
-                )
-                self._end_scan(cursor, fetched)
-        recycle_buffer(sets[0].data)
-
-    def _begin_scan(self, cursor: PartitionCursor, fetched: RecordSet) -> ScanJob:
-        """Report what a record set lacks, and return the job that scans its records."""
-        context, spec = self._context, self._context.spec
-        for damage in fetched.damage_before(cursor.stop):
-            self._report_damage(cursor.partition, str(damage))
-        if spec.start == Offset(fetched.offset):
-            cursor.is_start_compacted = account_for_offsets(fetched, fetched.offset + 1).compacted > 0
-        if fetched.batches and fetched.batches[0].has_no_time and context.filter.has_time_range:
-            context.note_for_filter(NO_TIME)
-        return ScanJob(
-            topic=spec.topic,
-            partition=cursor.partition,
-            data=fetched.data,
-            batches=fetched.visible,
-            first=fetched.offset,
-            stop=cursor.stop,
-            aborted=None,
-            is_verified=True,
-            counts_only=spec.delivery is Delivery.COUNT_ONLY and context.filter.matches_all,
-            sampler=context.sampler,
-        )
-
-    def _end_scan(self, cursor: PartitionCursor, fetched: RecordSet) -> None:
-        """Mark a record set as scanned, and wake the tasks that wait for its partition."""
-        context = self._context
-        cursor.pending_from, context.is_dirty = None, True
-        if fetched.batches:
-            context.order.advance(cursor.partition, max(batch.max_timestamp for batch in fetched.batches))
-        context.wake_delivery()
-        if cursor.is_done or context.defers_others != context.should_defer_others:
-            context.wake.set()
-
-    def _report_damage(self, partition: int, damage: str) -> None:
-        """Count a damaged range or an unreadable batch, and add a note that identifies it."""
-        context = self._context
-        context.damaged += 1
-        if (cursor := context.cursors.get(partition)) is not None:
-            cursor.damaged += 1
-        context.note(f"{damage[:1].upper()}{damage[1:]}.")
-
-    async def _pass_on_matches(self, job: ScanJob, step: ScanStep) -> None:
-        context = self._context
-        if job.counts_only:
-            context.matched += step.seen
-        elif step.matched and context.spec.delivery is Delivery.BY_TIME:
-            context.order.add(job.partition, step.matched)
-        elif step.matched:
-            await context.deliver(step.matched)

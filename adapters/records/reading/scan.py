@@ -4,7 +4,7 @@ record.
 
 from __future__ import annotations
 
-from collections.abc import Generator, Iterator, Sequence
+from collections.abc import Callable, Generator, Iterator, Sequence
 from dataclasses import dataclass, field
 from itertools import compress
 from typing import Final, NamedTuple, Protocol
@@ -32,6 +32,9 @@ from ktui.adapters.records.record import TimestampType
 
 _LARGE_RECORD_BYTES: Final = 2_000
 """The mean record size above which parsing, which skips over values, finds keys faster than a byte search."""
+_STEP_RECORDS: Final = 500
+_STEP_BYTES: Final = 1 << 18
+"""The sizes up to which small batches share a step."""
 
 
 class ScanFilter(Protocol):
@@ -81,6 +84,20 @@ class ScanJob:
     counts_only: bool = field(default=False, kw_only=True)
     """Whether every record matches and only their number is needed, so that whole batches are not parsed."""
     sampler: FormatSampler | None = field(default=None, kw_only=True)
+    has_room: Callable[[], bool] = field(default=lambda: True, kw_only=True)
+    """A function that returns whether more matches are welcome. Otherwise the scan pauses before the next batch."""
+    is_paused: bool = field(default=False, init=False)
+    """Whether the last scan has left `batches` for another."""
+
+    def detach(self) -> None:
+        """Copy the batches out of the response, so that a job that waits does not keep the whole response alive."""
+        if self.batches:
+            start = self.batches[0].start
+            self.data = bytes(memoryview(self.data)[start : self.batches[-1].end])
+            self.batches = [
+                each._replace(start=each.start - start, end=each.end - start) for each in self.batches
+            ]
+            self._searches.clear()
 
     def is_whole(self, batch: RecordBatch) -> bool:
         """Return whether a batch lies entirely within the offset range and has a known record count."""
@@ -110,25 +127,51 @@ class ScanJob:
 
 def scan(job: ScanJob, wish: ScanFilter) -> Iterator[ScanStep]:
     """Filter the batches of a job in offset order, yielding steps of at most a few thousand records."""
+    job.is_paused = False
     corrupt = set() if job.is_verified else {batch for batch in job.batches if not is_intact(job.data, batch)}
     if job.batches and not corrupt and job.can_skip(wish.filter):
         yield from _skip_job(job, wish)
         return
-    for batch in job.batches:
-        if corrupt and batch in corrupt:
-            yield _error_step(
-                job, ProtocolError(f"the batch at offset {batch.base_offset} is corrupt (checksum mismatch)")
-            )
-            continue
-        hidden = job.aborted.hides(batch) if job.aborted is not None else batch.is_control
-        if hidden or batch.last_offset < job.first:
-            continue
-        if job.stop is not None and batch.base_offset >= job.stop and batch.records != LEGACY:
+    parsed = _ParsedRecords(job, wish)
+    for index, batch in enumerate(job.batches):
+        if not parsed.raws and not job.has_room():
+            job.batches = job.batches[index:]
+            job.is_paused = True
             return
         try:
-            yield from _scan_batch(job, batch, wish)
+            if corrupt and batch in corrupt:
+                raise ProtocolError(f"the batch at offset {batch.base_offset} is corrupt (checksum mismatch)")
+            hidden = job.aborted.hides(batch) if job.aborted is not None else batch.is_control
+            if hidden or batch.last_offset < job.first:
+                continue
+            if job.stop is not None and batch.base_offset >= job.stop and batch.records != LEGACY:
+                break
+            yield from _scan_batch(job, batch, wish, parsed)
         except AdapterError as error:
+            yield from parsed.flush()
             yield _error_step(job, error)
+    yield from parsed.flush()
+
+
+class _ParsedRecords:
+    """The records of consecutive small batches, which are filtered and passed on together."""
+
+    def __init__(self, job: ScanJob, scan_filter: ScanFilter) -> None:
+        self._job = job
+        self._scan_filter = scan_filter
+        self.raws: list[RawRecord] = []
+        self.kind = TimestampType.CREATE
+        self.size = 0
+        """The uncompressed size of their batches."""
+
+    def flush(self) -> Iterator[ScanStep]:
+        """Filter the records, and yield their step."""
+        raws, job = self.raws, self._job
+        self.raws = []
+        self.size = 0
+        if raws:
+            matching = yield from _filter_records(self._scan_filter, raws)
+            yield ScanStep(len(raws), LazyRecords(job.topic, job.partition, self.kind, matching))
 
 
 def _skip_job(job: ScanJob, scan_filter: ScanFilter) -> Iterator[ScanStep]:
@@ -150,7 +193,9 @@ def _error_step(job: ScanJob, error: AdapterError) -> ScanStep:
     return ScanStep(0, damage=f"partition {job.partition}: {error}")
 
 
-def _scan_batch(job: ScanJob, batch: RecordBatch, scan_filter: ScanFilter) -> Iterator[ScanStep]:
+def _scan_batch(
+    job: ScanJob, batch: RecordBatch, scan_filter: ScanFilter, parsed: _ParsedRecords
+) -> Iterator[ScanStep]:
     """Yield the scan steps of one batch, skipping it if its timestamps or a byte search rule out a match."""
     record_filter, is_whole, body = scan_filter.filter, job.is_whole(batch), None
     sample_count = scan_filter.claim_samples(batch.records) if is_whole else 0
@@ -169,13 +214,22 @@ def _scan_batch(job: ScanJob, batch: RecordBatch, scan_filter: ScanFilter) -> It
     if is_whole and job.counts_only:
         yield ScanStep(batch.records)
         return
-    timestamp_type = _timestamp_type(batch)
+    if body is None and batch.magic > 1 and batch.codec:
+        body = decompress_records(job.data, batch)
+    if (kind := _timestamp_type(batch)) is not parsed.kind:
+        yield from parsed.flush()
+        parsed.kind = kind
+    # A byte search learns from each batch that is tested, and the size of a compressed legacy message is unknown.
+    is_alone = bool(record_filter.needle_sets) or (batch.magic < 2 and batch.codec > 0)
     for chunk in iter_record_chunks(job.data, batch, body):
-        inside = chunk if is_whole else [raw for raw in chunk if _is_in_offset_range(job, raw)]
         if job.sampler is not None:
             job.sampler.observe(chunk)
-        matching = yield from _filter_records(scan_filter, inside)
-        yield ScanStep(len(inside), LazyRecords(job.topic, job.partition, timestamp_type, matching))
+        parsed.raws += chunk if is_whole else [raw for raw in chunk if _is_in_offset_range(job, raw)]
+        if is_alone or len(parsed.raws) >= _STEP_RECORDS:
+            yield from parsed.flush()
+    parsed.size += _batch_size(batch, body) if parsed.raws else 0
+    if parsed.size >= _STEP_BYTES:
+        yield from parsed.flush()
 
 
 def _filter_records(

@@ -4,6 +4,7 @@ can arrive.
 
 from __future__ import annotations
 
+import asyncio
 from bisect import bisect_right
 from collections import deque
 from collections.abc import Iterable, Sequence
@@ -91,6 +92,8 @@ class TimestampMerger:
     def __init__(self, most_held: int | None = None) -> None:
         self._most_held = most_held or MAX_HELD_BYTES
         self._by_partition: dict[int, _PartitionQueue] = {}
+        self.released = asyncio.Event()
+        """Set when records leave the buffer."""
 
     def add(self, partition: int, records: LazyRecords) -> None:
         """Queue the next matched records of a partition."""
@@ -105,6 +108,13 @@ class TimestampMerger:
         """Return whether a partition exceeds its share of memory, so that others must be read first."""
         waiting = self._by_partition.get(partition)
         return waiting is not None and waiting.kept > self.share
+
+    def has_room(self, partition: int) -> bool:
+        """Return whether a partition may add records: within its share, or as long as the others leave memory."""
+        return (
+            not self.is_full(partition)
+            or sum(waiting.kept for waiting in self._by_partition.values()) < self._most_held
+        )
 
     @property
     def has_full(self) -> bool:
@@ -136,7 +146,10 @@ class TimestampMerger:
     def take(self, until: int) -> list[_Segment]:
         """Remove and return the records up to the time `until` from the first segment of each partition."""
         non_empty = [waiting for waiting in self._by_partition.values() if waiting.segments]
-        return [segment for waiting in non_empty if (segment := waiting.take(until)) is not None]
+        taken = [segment for waiting in non_empty if (segment := waiting.take(until)) is not None]
+        if taken:
+            self.released.set()
+        return taken
 
     def refilter(self, wanted: Filter | None) -> int:
         """Keep only the waiting records that match a new filter, or none if it is None.

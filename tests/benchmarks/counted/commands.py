@@ -11,7 +11,16 @@ from typing import Final
 
 from tests.adapters.records.decoding.stub_registry import StubRegistry
 from tests.benchmarks.counted.brokers import BOOTSTRAP, BusyCluster
-from tests.benchmarks.counted.logs import flattened_order, order, stored_topic, text_key
+from tests.benchmarks.counted.logs import (
+    ORDER_PROTO,
+    ORDER_SCHEMA,
+    avro_order,
+    flattened_order,
+    order,
+    protobuf_order,
+    stored_topic,
+    text_key,
+)
 from tests.benchmarks.counted.process import Counts, Process, Scenario
 from tests.support.key_searches.wrappers import WRAPPERS, register_schemas
 
@@ -38,6 +47,10 @@ _CONFIG: Final = f"""
 [profiles.masked]
 bootstrap_servers = ["{BOOTSTRAP[1]}"]
 masks = {{ "few*" = [".card.number"] }}
+
+[profiles.schemas]
+bootstrap_servers = ["{BOOTSTRAP[1]}"]
+schemas = {{ "orders-avro" = "order.avsc", "orders-protobuf" = "order.proto" }}
 """
 
 
@@ -45,6 +58,9 @@ def cluster_with_records() -> BusyCluster:
     topics = {name: stored_topic(key, RECORDS, copies) for name, (key, copies) in _TOPICS.items()}
     topics["few"] = stored_topic(text_key, FEW)
     topics["few-flat"] = stored_topic(text_key, FEW, value=flattened_order)
+    topics["orders"] = stored_topic(text_key, RECORDS)
+    topics["orders-avro"] = stored_topic(text_key, RECORDS, value=avro_order)
+    topics["orders-protobuf"] = stored_topic(text_key, RECORDS, value=protobuf_order)
     return BusyCluster(stored=topics)
 
 
@@ -107,6 +123,25 @@ def print_json(ktui: Process) -> Counts:
     counts, output = _tail(ktui, "few", "--json")
     ktui.check(output.count("4111-") == FEW, "every record")
     return counts
+
+
+def print_orders(
+    *options: str, topic: str = "orders", word: str = "A. Customer", count: int = RECORDS
+) -> Scenario:
+    """Return a scenario that prints records, and expects a word this many times."""
+
+    def run(ktui: Process) -> Counts:
+        config = ktui.home / ".config/ktui/config.toml"
+        config.parent.mkdir(parents=True, exist_ok=True)
+        config.write_text(_CONFIG)
+        (config.parent / "order.avsc").write_text(json.dumps(ORDER_SCHEMA))
+        (config.parent / "order.proto").write_text(ORDER_PROTO)
+        ktui.run("tail", topic, *options, "-p", "schemas", "--max", "1")  # This does the imports.
+        counts, output = _tail(ktui, topic, *options, "-p", "schemas")
+        ktui.check(output.count(word) == count, f"{count} of {word!r} in {output[:500]}")
+        return counts
+
+    return run
 
 
 def print_masked(topic: str, ktui: Process) -> Counts:

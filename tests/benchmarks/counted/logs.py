@@ -11,11 +11,23 @@ from typing import Final
 
 from aiokafka.partitioner import murmur2
 
+from ktui.adapters.client.protocol.primitive_types import uvarint_bytes
+from tests.adapters.records.decoding.avro_samples import avro
 from tests.adapters.records.reading.batch_builders import SampleRecord, batch
 from tests.benchmarks.counted.inside.lockstep import EPOCH
 
 BATCH: Final = 100
 CREATED_AT: Final = EPOCH - 86_400
+ORDER_SCHEMA: Final = {
+    "type": "record",
+    "name": "Order",
+    "fields": [
+        {"name": "id", "type": "long"},
+        {"name": "amount", "type": "int"},
+        {"name": "holder", "type": "string"},
+    ],
+}
+ORDER_PROTO: Final = 'syntax = "proto3"; message Order { int32 id = 1; int32 amount = 2; string holder = 3; }'
 _RECORD_COUNT: Final = slice(57, 61)
 """The field's position in a batch."""
 
@@ -30,6 +42,14 @@ def order(number: int) -> bytes:
     return b'{"id":%d,"status":"%s","amount":%d,"card":{"number":"4111-%04d","holder":"A. Customer"}}' % (
         number, status, number % 997, number % 10_000,
     )  # fmt: skip
+
+
+def avro_order(number: int) -> bytes:
+    return avro(ORDER_SCHEMA, {"id": number, "amount": number % 997, "holder": "A. Customer"})
+
+
+def protobuf_order(number: int) -> bytes:
+    return b"\x08%b\x10%b\x1a\x0bA. Customer" % (uvarint_bytes(number), uvarint_bytes(number % 997))
 
 
 def flattened_order(number: int) -> bytes:

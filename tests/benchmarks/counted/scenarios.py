@@ -8,7 +8,7 @@ from typing import Final, NamedTuple
 
 from tests.benchmarks.counted import commands, screens
 from tests.benchmarks.counted.brokers import BusyCluster
-from tests.benchmarks.counted.commands import command, search
+from tests.benchmarks.counted.commands import command, print_orders, search
 from tests.benchmarks.counted.process import Counts, Process, Scenario
 
 
@@ -98,6 +98,21 @@ SESSIONS: Final = (
         },
         commands.cluster_with_records,
         with_instructions=8,
+    ),
+    Session(
+        {
+            "tail-text": print_orders(),
+            "tail-csv": print_orders("--csv"),
+            "tail-fields": print_orders("--fields", ".amount,.card.holder"),
+            "tail-where": print_orders("--where", ".id < 100", count=100),
+            "tail-regex": print_orders("--where", "value~id.:[0-9]{2},", count=90),
+            "tail-latest": print_orders("--latest-per-key"),
+            "tail-avro": print_orders(topic="orders-avro"),
+            "tail-avro-where": print_orders("--where", ".id < 100", topic="orders-avro", count=100),
+            "tail-protobuf": print_orders(topic="orders-protobuf"),
+        },
+        commands.cluster_with_records,
+        with_instructions=4,
     ),
     Session(
         {"backup": commands.back_up, "restore": commands.restore},

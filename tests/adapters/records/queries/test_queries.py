@@ -11,12 +11,14 @@ from ktui.adapters.common.data_formats import AUTO_FORMATS, TEXT_FORMATS, Record
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.masking import MASK, MaskRule, Masks
 from ktui.adapters.records.decoding.decoder import Decoder
-from ktui.adapters.records.lazy_records import LazyRecords, MixedRecords
+from ktui.adapters.records.decoding.stray_bytes import repair_json
+from ktui.adapters.records.lazy_records import MixedRecords
 from ktui.adapters.records.queries import counter, latest
 from ktui.adapters.records.queries.field_reader import FieldReader
 from ktui.adapters.records.queries.field_syntax import parse_fields
+from ktui.adapters.records.queries.json_values import parse_document, select
 from ktui.adapters.records.query_spec import Absence, RecordCounts
-from ktui.adapters.records.record import Record, TimestampType
+from ktui.adapters.records.record import Record
 from tests.support.record_lines import field_row
 from tests.tui.scripted_tail import record
 
@@ -62,11 +64,19 @@ async def test_record_query_extracts_the_same_fields_from_a_batch_as_from_a_sing
     fields: str, formats: RecordFormats
 ) -> None:
     rng, reader = random.Random(7), FieldReader(parse_fields(fields), Decoder(formats=formats))
+    damaged = [value.replace(bytes([rng.choice(value)]), rng.randbytes(1), 1) for value in VALUES[:-1] * 20]
+    records = [record(0, value=value) for value in (None, *VALUES, *damaged)]
+    assert await reader.rows(records) == [field_row(reader, one) for one in records]
+
+
+@pytest.mark.parametrize("fields", [".a,.b.c,.b[0],.z", ".b..c,."])
+async def test_partial_parsing_selects_the_same_values_as_parsing_whole_documents(fields: str) -> None:
+    rng, chosen = random.Random(8), parse_fields(fields)
     damaged = [value.replace(bytes([rng.choice(value)]), rng.randbytes(1), 1) for value in VALUES[:-1] * 100]
-    for value in (None, *VALUES, *damaged):
-        one = record(0, value=value)
-        batch = LazyRecords("orders", 0, TimestampType.CREATE, [one])
-        assert list(await reader.rows(batch)) == [field_row(reader, one)], value
+    values = [*VALUES, *damaged]
+    rows = await FieldReader(chosen, Decoder()).rows([record(0, value=value) for value in values])
+    documents = [parse_document(repair_json(value)) for value in values]
+    assert rows == [tuple(select(field.path, each) for field in chosen if field.path) for each in documents]
 
 
 @pytest.mark.parametrize("mask", [None, ".card", ".card.number"])
@@ -113,3 +123,11 @@ def test_latest_per_key_query_counts_only_the_records_it_keeps_against_its_memor
     assert list(records) == [record(999)]
     with pytest.raises(ConfigError, match="Too many keys"):
         records.add(MixedRecords.of([record(1_000, value=bytes(10_000))]), [True])
+
+
+def test_latest_per_key_keeps_the_last_record_of_a_key_that_repeats_within_a_batch() -> None:
+    batch = [record(n, key) for n, key in enumerate((b"a", b"b", None, b"c", b"a", b"c"))]
+    records = latest.LatestRecords(keeps_records=True)
+    records.add(MixedRecords.of(batch), [True, True, True, True, True, False])
+    assert (list(records), records.matches) == ([batch[1], batch[4]], {"orders": 2})
+    assert list(records.hints()) == ["Skipped 1 record without a key."]

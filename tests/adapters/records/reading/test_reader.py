@@ -8,6 +8,7 @@ import pytest
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.link import VersionRange
 from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.fetching.record_set import RecordSet
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.fetch_wire import FetchedPartition, FetchResponse
 from ktui.adapters.common.addresses import Address
@@ -19,6 +20,7 @@ from ktui.adapters.records.filters.conditions import InTimeRange
 from ktui.adapters.records.filters.filter import Filter
 from ktui.adapters.records.filters.parser import parse_filter
 from ktui.adapters.records.reading import reader as reader_module
+from ktui.adapters.records.reading import scanner
 from ktui.adapters.records.reading.context import TailContext
 from ktui.adapters.records.reading.partition_cursor import PartitionCursor
 from ktui.adapters.records.reading.reader import BrokerReader
@@ -55,6 +57,11 @@ def fetch_response(records: bytes = b"", **given: Any) -> FetchResponse:
     return FetchResponse(records, 0, 0, (FetchedPartition(**whole),))
 
 
+async def scan_all(reader: BrokerReader, sets: list[RecordSet]) -> None:
+    reader._scanner.start(sets)
+    await reader._scanner.finish()
+
+
 async def process(reader: BrokerReader, response: FetchResponse, cursor: PartitionCursor):
     return reader._process_response(
         await reader._verify(response, reader._partition_fetches([cursor])), [cursor]
@@ -75,7 +82,7 @@ async def test_tail_position_advances_past_the_fetched_batch() -> None:
         3,
         3,
     )
-    await reader._scan_or_fail([job], run.generation)
+    await scan_all(reader, [job])
     assert (run.seen, len(run.order), cursor.pending_from) == (3, 3, None)
 
 
@@ -86,7 +93,7 @@ async def test_time_filter_skips_records_that_lack_timestamps_and_adds_a_notice(
     run, cursor, reader = single_partition_reader()
     run.spec = TailSpec("t", EARLIEST, Filter((InTimeRange(since=5),)))
     reader._claim_partitions()
-    await reader._scan_or_fail(await process(reader, fetch_response(data), cursor), run.generation)
+    await scan_all(reader, await process(reader, fetch_response(data), cursor))
     assert (run.seen, len(run.order), run.view().notes) == (1, 0, (NO_TIME,))
 
 
@@ -101,7 +108,7 @@ async def test_tail_fails_if_the_filter_regex_times_out(text: str, monkeypatch: 
     run.spec = TailSpec("t", EARLIEST, parse_filter(text, 0))
     reader._claim_partitions()
     data = batch([SampleRecord(0, 1, long, b'{"a": "%s"}' % long, [("h", long)])])
-    await reader._scan_or_fail(await process(reader, fetch_response(data), cursor), run.generation)
+    await scan_all(reader, await process(reader, fetch_response(data), cursor))
     assert run.stopped is StopReason.FAILED
     assert "is too slow on a text of" in str(run.sentence)
 
@@ -121,7 +128,7 @@ async def test_tail_retries_a_timed_out_regex_search_and_misses_no_match(
     reader._claim_partitions()
     values = [b"a" * 7_000 + end * n for n in range(1, 4) for end in (b"b!", b"c!")]
     data = batch([SampleRecord(n, 1, b"k", value, []) for n, value in enumerate(values)])
-    await reader._scan_or_fail(await process(reader, fetch_response(data), cursor), run.generation)
+    await scan_all(reader, await process(reader, fetch_response(data), cursor))
     assert (run.stopped, run.seen, len(run.order)) == (None, 6, 3)
     assert 3 <= len(settled) <= 6
 
@@ -140,7 +147,7 @@ async def test_tail_position_is_rewound_if_reading_is_cancelled_before_the_recor
         await asyncio.Event().wait()
 
     monkeypatch.setattr(reader_module, "fetch", fetch)
-    monkeypatch.setattr(reader_module, "scan", lambda *_: [ScanStep(0, missing=EvaluationPendingError(over))])
+    monkeypatch.setattr(scanner, "scan", lambda *_: [ScanStep(0, missing=EvaluationPendingError(over))])
     reading = asyncio.create_task(reader.read())
     await asyncio.wait_for(is_at_work.wait(), PATIENCE_S)
     assert cursor.position == 6
@@ -188,8 +195,9 @@ async def test_tail_discards_records_fetched_before_its_positions_were_reset() -
     run, cursor, reader = single_partition_reader()
     reader._claim_partitions()
     jobs = await process(reader, fetch_response(DATA), cursor)
+    reader._scanner.start(jobs)
     run.reset_positions()
-    await reader._scan_or_fail(jobs, run.generation - 1)
+    await reader._scanner.finish()
     assert (run.seen, cursor.position) == (0, None)
 
 
