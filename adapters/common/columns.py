@@ -19,13 +19,17 @@ PRINTABLE_ASCII: Final = bytes(range(0x20, 0x7F))
 def map_distinct(convert: Callable[[H], T], column: Sequence[H]) -> list[T]:
     """Convert each cell, with one call for each distinct value."""
     converted = {cell: convert(cell) for cell in set(column)}
+    if len(converted) == 1:
+        return [*converted.values()] * len(column)
     return list(map(converted.__getitem__, column))
 
 
 def pick(column: Sequence[T], indexes: Sequence[int]) -> Sequence[T]:
     """Return the cells at these indexes."""
     if isinstance(indexes, range):
-        return column[indexes.start : indexes.stop : indexes.step]
+        return (
+            column if indexes == range(len(column)) else column[indexes.start : indexes.stop : indexes.step]
+        )
     return itemgetter(*indexes)(column) if len(indexes) > 1 else [column[index] for index in indexes]
 
 

@@ -12,7 +12,6 @@ from operator import itemgetter
 from typing import Any, NamedTuple, overload
 
 from ktui.adapters.client.batches.compiled_reader import RawRecord
-from ktui.adapters.common.columns import pick
 from ktui.adapters.records.record import HEADER_OVERHEAD, OVERHEAD, Headers
 
 
@@ -65,7 +64,9 @@ class RecordColumns(Sequence[RawRecord]):
 
     def picked(self, indexes: Sequence[int]) -> RecordColumns:
         """Return the records at these indexes."""
-        return RecordColumns(list(pick(column, indexes)) for column in self._columns)
+        if len(indexes) < 2:
+            return RecordColumns([column[index] for index in indexes] for column in self._columns)
+        return RecordColumns(map(list, map(itemgetter(*indexes), self._columns)))
 
     def copy_from(self, other: RecordColumns, part: slice = slice(None)) -> None:
         """Append a slice of other records."""
@@ -118,10 +119,6 @@ class RecordColumns(Sequence[RawRecord]):
     def __getitem__(self, index: int | slice) -> RawRecord | RecordColumns:
         fields: list[Any] = [column[index] for column in self._columns]
         return RecordColumns(fields) if isinstance(index, slice) else _Row._make(fields)
-
-    def __delitem__(self, index: slice) -> None:
-        for column in self._columns:
-            del column[index]
 
     def __iter__(self) -> Iterator[RawRecord]:
         return map(_Row._make, self.rows())

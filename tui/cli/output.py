@@ -20,7 +20,8 @@ _STDOUT_FD: Final = 1
 class AsyncStdout:
     """An asynchronous writer for standard output.
 
-    It writes in a daemon thread, so that a signal can end the program even while the pipe is full.
+    It writes to a pipe or a terminal in a daemon thread, so that a signal can end the program even while the reader
+    is stuck.
     """
 
     async def write(self, lines: Iterable[str]) -> None:
@@ -30,6 +31,10 @@ class AsyncStdout:
 
     async def write_bytes(self, data: bytes) -> None:
         """Write raw bytes. Raises BrokenPipeError if the reader has closed the pipe."""
+        if stat.S_ISREG(os.fstat(_STDOUT_FD).st_mode):  # A file has no reader to wait for.
+            _write_all(data)
+            await asyncio.sleep(0)
+            return
         outcome = await daemon_thread.start(partial(_write_all, data), "standard output")
         if isinstance(outcome, Exception):
             raise outcome

@@ -8,17 +8,20 @@ import asyncio
 from bisect import bisect_right
 from collections import deque
 from collections.abc import Iterable, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass
 from itertools import accumulate, chain
-from typing import Final
+from typing import Final, NamedTuple
 
 from ktui.adapters.common.columns import pick
 from ktui.adapters.records.filters.filter import Filter
 from ktui.adapters.records.lazy_records import BatchOrigin, LazyRecords, MixedRecords
 from ktui.adapters.records.record_columns import RecordColumns, RecordsSize
 
-_SEGMENT_RECORDS: Final = 2_000
-"""The number of records per partition that are merged in one step, so that the UI thread is not kept waiting."""
+_SEGMENT_RECORDS: Final = 500
+"""The length from which a segment takes no more records. One segment per partition is merged in each step, so that
+the UI thread is not kept waiting.
+"""
+_SEGMENT_BYTES: Final = 1 << 18
 _MIN_RECORDS_PER_MS: Final = 10
 """The density per partition from which copying runs of records is faster than sorting single records."""
 MAX_HELD_BYTES: Final = 16 << 20
@@ -29,14 +32,31 @@ _MAX_TIMESTAMP: Final = 1 << 63
 
 @dataclass(slots=True)
 class _Segment:
-    """A run of consecutive matched records from one partition."""
+    """Consecutive matched records from one batch origin."""
 
-    origins: list[BatchOrigin] = field(default_factory=list)
-    raws: RecordColumns = field(default_factory=RecordColumns)
-    times: list[int] = field(default_factory=list)
+    origin: BatchOrigin
+    raws: RecordColumns
+    times: list[int]
     """Non-decreasing sort times. A record that is older than its predecessor gets the predecessor's time."""
+    kept: int
+    """The memory of the records that are still waiting."""
+    longest: int
+    start: int = 0
+    """The index of the first record that is still waiting."""
+
+    @property
+    def is_closed(self) -> bool:
+        """Return whether the segment takes no more records. Its memory is freed only when all have been taken."""
+        return self.start > 0 or len(self.times) >= _SEGMENT_RECORDS or self.kept >= _SEGMENT_BYTES
+
+
+class _Run(NamedTuple):
+    """A part of a segment. It refers to the segment, because each copy of a column touches every record again."""
+
+    segment: _Segment
+    start: int
+    stop: int
     kept: int = 0
-    longest: int = 0
 
 
 class _PartitionQueue:
@@ -44,43 +64,43 @@ class _PartitionQueue:
 
     def __init__(self) -> None:
         self.segments: deque[_Segment] = deque()
+        self.count = 0
         self.kept = 0
         self.read_to = -1
         """The lower bound on the sort time of all future records."""
 
-    def add(self, records: LazyRecords) -> None:
-        """Append records to the last segment, starting a new segment if it is full."""
-        columns = RecordColumns.of(records.raws)
+    def add(self, origin: BatchOrigin, columns: RecordColumns) -> None:
+        """Append records to the last segment if it is short, and otherwise as a new segment."""
         size, times = columns.size(), columns.timestamps
-        if not self.segments or len(self.segments[-1].times) >= _SEGMENT_RECORDS:
-            self.segments.append(_Segment())
-        last = self.segments[-1]
-        last.origins += [records.origin] * len(records)
-        last.raws.copy_from(columns)
-        times = times.copy() if all(times) else [at or -1 for at in times]
-        times[0] = max(times[0], self.read_to)
         # Timestamps are usually in order, and checking that is much faster than a running maximum.
-        last.times += times if times == sorted(times) else accumulate(times, max)
-        last.kept += size.kept
-        last.longest = max(last.longest, size.longest)
+        if times[0] < max(1, self.read_to) or times != sorted(times):
+            times = list(accumulate([at or -1 for at in times], max, initial=self.read_to))[1:]
+        last = self.segments[-1] if self.segments else None
+        if last is None or last.origin is not origin or last.is_closed:
+            self.segments.append(_Segment(origin, columns, times, size.kept, size.longest))
+        else:
+            last.times = last.times + times  # The list may be the column of timestamps itself.
+            last.raws.copy_from(columns)
+            last.kept += size.kept
+            last.longest = max(last.longest, size.longest)
+        self.count += len(times)
         self.kept += size.kept
-        self.read_to = last.times[-1]
+        self.read_to = times[-1]
 
-    def take(self, until: int) -> _Segment | None:
+    def take(self, until: int) -> _Run | None:
         """Remove and return the records of the first segment up to the time `until`, or None if there are none."""
         first = self.segments[0]
-        count = bisect_right(first.times, until)
-        if not count:
+        start, stop = first.start, bisect_right(first.times, until, first.start)
+        if stop == start:
             return None
-        if count == len(first.times):
-            self.kept -= first.kept
-            return self.segments.popleft()
-        size = first.kept * count // len(first.times)
-        taken = _Segment(first.origins[:count], first.raws[:count], first.times[:count], size, first.longest)
-        del first.origins[:count], first.raws[:count], first.times[:count]
+        size = first.kept * (stop - start) // (len(first.times) - start)
+        first.start = stop
         first.kept -= size
+        self.count -= stop - start
         self.kept -= size
-        return taken
+        if stop == len(first.times):
+            self.segments.popleft()
+        return _Run(first, start, stop, size)
 
 
 class TimestampMerger:
@@ -97,7 +117,7 @@ class TimestampMerger:
 
     def add(self, partition: int, records: LazyRecords) -> None:
         """Queue the next matched records of a partition."""
-        self._queue_for(partition).add(records)
+        self._queue_for(partition).add(records.origin, RecordColumns.of(records.raws))
 
     def advance(self, partition: int, time_ms: int) -> None:
         """Record that a partition has been scanned up to a timestamp, with or without matches."""
@@ -127,9 +147,7 @@ class TimestampMerger:
         return self._most_held // max(1, len(self._by_partition))
 
     def __len__(self) -> int:
-        return sum(
-            len(segment.times) for waiting in self._by_partition.values() for segment in waiting.segments
-        )
+        return sum([waiting.count for waiting in self._by_partition.values()])
 
     def next(self, awaited: Iterable[int]) -> MixedRecords | None:
         """Remove and return records that precede anything the `awaited` partitions can still produce, or None."""
@@ -143,10 +161,10 @@ class TimestampMerger:
             chain(ends, (self._queue_for(partition).read_to for partition in awaited)), default=_MAX_TIMESTAMP
         )
 
-    def take(self, until: int) -> list[_Segment]:
+    def take(self, until: int) -> list[_Run]:
         """Remove and return the records up to the time `until` from the first segment of each partition."""
         non_empty = [waiting for waiting in self._by_partition.values() if waiting.segments]
-        taken = [segment for waiting in non_empty if (segment := waiting.take(until)) is not None]
+        taken = [run for waiting in non_empty if (run := waiting.take(until)) is not None]
         if taken:
             self.released.set()
         return taken
@@ -181,53 +199,51 @@ def merge_ready_records(orders: Sequence[tuple[TimestampMerger, Iterable[int]]])
     Each topic's buffer is paired with its awaited partitions.
     """
     until = min(order.safe_until(awaited) for order, awaited in orders)
-    taken = [segment for order, _ in orders for segment in order.take(until)]
-    return _merge_segments(taken) if taken else None
+    taken = [run for order, _ in orders for run in order.take(until)]
+    return _merge_runs(taken) if taken else None
 
 
-def _merge_segments(segments: list[_Segment]) -> MixedRecords:
-    """Merge segments into one sequence of records, sorted by time."""
-    size = RecordsSize(
-        sum(segment.kept for segment in segments), max(segment.longest for segment in segments)
-    )
-    if len(segments) == 1:
-        return MixedRecords(segments[0].origins, segments[0].raws, size)
-    merged = _Segment()
-    runs = _long_runs(segments)
-    for segment, run in runs or [(segment, slice(None)) for segment in segments]:
-        merged.origins += segment.origins[run]
-        merged.raws.copy_from(segment.raws, run)
-    if runs:
-        return MixedRecords(merged.origins, merged.raws, size)
-    times = list(chain.from_iterable(segment.times for segment in segments))
+def _merge_runs(runs: list[_Run]) -> MixedRecords:
+    """Merge the runs of several partitions into one sequence of records, sorted by time."""
+    size = RecordsSize(sum(run.kept for run in runs), max(run.segment.longest for run in runs))
+    ordered = runs if len(runs) == 1 else _equal_time_runs(runs)
+    origins: list[BatchOrigin] = []
+    raws = RecordColumns()
+    for segment, start, stop, _ in ordered or runs:
+        origins += [segment.origin] * (stop - start)
+        raws.copy_from(segment.raws, slice(start, stop))
+    if ordered:
+        return MixedRecords(origins, raws, size)
+    times = list(chain.from_iterable(run.segment.times[run.start : run.stop] for run in runs))
     order = sorted(range(len(times)), key=times.__getitem__)
-    return MixedRecords(pick(merged.origins, order), merged.raws.picked(order), size)
+    return MixedRecords(pick(origins, order), raws.picked(order), size)
 
 
-def _long_runs(segments: list[_Segment]) -> list[tuple[_Segment, slice]]:
+def _equal_time_runs(runs: list[_Run]) -> list[_Run]:
     """Return the runs of records with equal times in merge order, or nothing if they may be too short to pay off.
 
     On a busy topic, many records share each millisecond.
     """
-    span_ms = max(one.times[-1] for one in segments) - min(one.times[0] for one in segments)
-    if sum(len(one.times) for one in segments) < _MIN_RECORDS_PER_MS * span_ms * len(segments):
+    span_ms = max(run.segment.times[run.stop - 1] for run in runs) - min(map(_first_time, runs))
+    if sum(run.stop - run.start for run in runs) < _MIN_RECORDS_PER_MS * span_ms * len(runs):
         return []
-    runs = []
-    for segment in segments:
-        start, times = 0, segment.times
-        while start < len(times):
-            end = bisect_right(times, times[start], start)
-            runs.append((segment, slice(start, end)))
-            start = end
-    return sorted(runs, key=lambda run: run[0].times[run[1].start])
+    parts = []
+    for segment, start, stop, _ in runs:
+        while start < stop:
+            parts.append(_Run(segment, start, bisect_right(segment.times, segment.times[start], start, stop)))
+            start = parts[-1].stop
+    return sorted(parts, key=_first_time)
+
+
+def _first_time(run: _Run) -> int:
+    return run.segment.times[run.start]
 
 
 def _filter_queue(old: _PartitionQueue, wanted: Filter) -> _PartitionQueue:
     """Return a copy of a partition queue with only the records that match the filter."""
     filtered = _PartitionQueue()
     for segment in old.segments:
-        for origin, raw in zip(segment.origins, segment.raws, strict=True):
-            if wanted.holds(raw):
-                filtered.add(LazyRecords(origin.topic, origin.partition, origin.kind, [raw]))
+        if raws := [raw for raw in segment.raws[segment.start :] if wanted.holds(raw)]:
+            filtered.add(segment.origin, RecordColumns.of(raws))
     filtered.read_to = old.read_to
     return filtered
