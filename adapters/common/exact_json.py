@@ -6,6 +6,7 @@ from __future__ import annotations
 
 import json
 from collections import Counter
+from json.encoder import encode_basestring
 from typing import Final, NoReturn
 
 
@@ -63,18 +64,16 @@ def dump_exact_json(content: object) -> str:
 
     Raises ValueError for NaN and infinity.
     """
-    match content:
-        case ExactFloat():
-            return content.text
-        case dict():
-            fields = [
-                f"{json.dumps(name, ensure_ascii=False)}:{dump_exact_json(value)}"
-                for name, value in content.items()
-            ]
-            return f"{{{','.join(fields)}}}"
-        case list():
-            return f"[{','.join([dump_exact_json(value) for value in content])}]"
-    return json.dumps(content, ensure_ascii=False, allow_nan=False)
+    if isinstance(content, str):
+        return encode_basestring(content)
+    if isinstance(content, dict):
+        fields = [f"{dump_exact_json(name)}:{dump_exact_json(value)}" for name, value in content.items()]
+        return f"{{{','.join(fields)}}}"
+    if type(content) is int or isinstance(content, ExactFloat):
+        return repr(content)
+    if isinstance(content, list):
+        return f"[{','.join([dump_exact_json(value) for value in content])}]"
+    return _dump_other(content)
 
 
 def reject_duplicate_fields(pairs: list[tuple[str, object]]) -> dict[str, object]:
@@ -99,3 +98,4 @@ def _as_text(text: str | bytes) -> str:
 # With options, `json.loads` builds a decoder for each call, which takes as long as parsing a small record.
 _STRICT: Final = json.JSONDecoder(object_pairs_hook=reject_duplicate_fields, parse_float=ExactFloat)
 _LAST_WINS: Final = json.JSONDecoder(parse_float=ExactFloat, parse_constant=_reject_constant)
+_dump_other: Final = json.JSONEncoder(ensure_ascii=False, allow_nan=False).encode

@@ -129,22 +129,28 @@ def _read_singly(
     for index, record in zip(indexes, records.picked(indexes), strict=True):
         if size >= _MAX_DECODED_CHARACTERS:
             return groups.values(), index
-        reasons = (
-            decoder.is_masked(record.topic, part, record.headers),
-            decoder.is_decoded(record, part),
-            decoder.has_format(record, part),
-        )
-        reading = decoder.read_part(record, part) if data[index] is not None and any(reasons) else None
+        reading, reasons = _read_one(decoder, record, part) if data[index] is not None else (None, ())
         label = reading and (reasons, _shape(reading))
         if (group := groups.get(label)) is None:
-            flags = reasons if reading else ()
-            group = groups[label] = ReadingGroup([], [], reading, [], *flags)
+            group = groups[label] = ReadingGroup([], [], reading, [], *reasons)
         group.indexes.append(index)
         group.data.append(data[index])
         if reading is not None:
             group.texts.append(reading.text)
             size += len(reading.text)
     return groups.values(), len(records)
+
+
+def _read_one(
+    decoder: Decoder, record: Record, part: RecordPart
+) -> tuple[DecodedText | None, tuple[bool, ...]]:
+    """Return the reading of a key or value, if it has one, and the last three fields of its group."""
+    is_masked = decoder.is_masked(record.topic, part, record.headers)
+    reading = decoder.read_part(record, part) if is_masked else None
+    if reading is not None and not reading.shows_bytes:
+        return reading, (True, False, False)  # Only the masked text may be shown, however it was decoded.
+    reasons = is_masked, decoder.is_decoded(record, part), decoder.has_format(record, part)
+    return (reading or decoder.read_part(record, part), reasons) if any(reasons) else (None, ())
 
 
 def _shape(reading: DecodedText) -> Hashable:
