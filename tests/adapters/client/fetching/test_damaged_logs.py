@@ -165,10 +165,10 @@ def test_a_read_that_starts_near_damage_loses_only_the_damaged_offsets(
 
 
 @pytest.mark.parametrize(
-    ("skipped", "size", "code"), [(0, 0, 0), (100, 50, 0), (0, 61, 2), (100, 4096, 2), (0, 8, 2)]
+    ("skipped", "size", "code"), [(0, 0, 0), (100, 50, 2), (0, 61, 2), (100, 4096, 2), (0, 8, 2)]
 )
 @pytest.mark.parametrize("max_bytes", [1_500, 1 << 20])
-def test_tail_exits_2_if_a_header_is_zeroed(
+def test_tail_exits_2_if_a_header_or_records_are_zeroed(
     max_bytes: int, skipped: int, size: int, code: int, monkeypatch
 ) -> None:
     cluster, log = filled()
