@@ -81,13 +81,13 @@ def test_offset_export_can_be_read_back_with_any_group_name(
 @pytest.mark.parametrize(
     ("text", "message"),
     [
-        ("x" * 200_000, "line 1: expected topic,partition,offset"),
+        ("x" * 200_000, "line 1: invalid CSV.*field larger than"),
         (
             "orders,0," + "9" * 5_000,
             "line 1: invalid offset: expected a whole number, but found 5,000 characters",
         ),
-        ('"a\nb",orders,0,1\nnonsense', "line 3: expected topic,partition,offset"),
-        ('"orders,0,1\norders,1,1', "line 1: expected topic,partition,offset"),
+        ('"a\nb",orders,0,1\nnonsense', "line 3: the row has 1 cell, but line 1 has 4"),
+        ('"orders,0,1\norders,1,1', "line 1: invalid CSV, perhaps because of a stray quote"),
     ],
     ids=["long line", "long number", "after a line break", "unclosed quote"],
 )
