@@ -114,7 +114,6 @@ def guarded(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFac
             ("config", "set", "--broker", "1", "log.retention.ms=5", "--confirm", "1"),
             "AlterConfigs on Cluster",
         ),
-        (("partition", "reassign", "--move", f"{TOPIC}:0=1", "--execute"), "Alter on Cluster"),
         (("group", "delete", GROUP, "--confirm", GROUP), "Delete on group hers"),
         (("group", "reset", GROUP, "--to-earliest", "--execute"), "Read on group hers"),
         (

@@ -274,7 +274,6 @@ def change_command(name: str, use: DocumentedChange, spare: str) -> tuple[tuple[
         "add-partitions": ("topic", "alter", spare, "--partitions", "4"),
         "alter-config": ("config", "set", "--topic", TOPIC, "retention.ms=86400000"),
         "delete-records": ("topic", "delete-records", spare, "--before-offset", "1", "--confirm", spare),
-        "reassign": ("partition", "reassign", "--move", f"{TOPIC}:0=1", "--execute"),
         "reset-offsets": ("group", "reset", GROUP, "--to-earliest", "--topic", TOPIC, "--execute"),
         "delete-group": ("group", "delete", spare, "--confirm", spare),
         "create-acls": ("acl", "create", *RULE),
@@ -295,10 +294,10 @@ CHANGED: Final = [
         "finalize-upgrade", "add-voter", "remove-voter",
         "delete-group-offsets", "delete-acls", "delete-user", "delete-quota", "elect-leaders", "delete-groups",
         "elect-unclean", "set-log-level", "abort-transaction", "fence-producer",
-        "balance-disks", "resume-balance", "cancel-balance",
+        "balance-disks", "resume-balance", "cancel-balance", "reassign",
     }
 ]  # fmt: skip
-"""The others need the permissions of another row, or a change in progress. The balance has a test of its own."""
+"""The others need the permissions of another row, a change in progress, or a second broker."""
 
 
 @pytest.mark.parametrize(("name", "use"), CHANGED, ids=[use.what for _, use in CHANGED])
@@ -328,7 +327,6 @@ def test_each_admin_change_needs_its_documented_permission(
         assert (code, f"The deletion of {spare} is queued" in err) == (4, True), out + err
         wait_until(lambda: not secured.client.topic(spare), SERVER_PATIENCE_S, f"{spare} is deleted")
         return
-    # A reassignment with nothing to move fails, but not for lack of permission.
     assert code == 0 or not MISSING_PERMISSION.search(err), out + err
 
 
@@ -512,3 +510,17 @@ def test_acls_from_the_manual_are_sufficient_for_the_status_command(guest: Guest
             words = command.replace("User:watch", PRINCIPAL).replace("'", "").split()[1:]
             guest.secured.done(PLAINTEXT, None, *words)
     assert guest.status() == {}
+
+
+def test_reassignment_needs_its_documented_permissions(guest_of_two_brokers: Guest) -> None:
+    guest = guest_of_two_brokers
+    words = ("partition", "reassign", "--move", f"{TOPIC}:0=2", "--execute")
+    guest.rights.set(MONITORING_PERMISSIONS)
+    code, out, err = guest.run(*words)
+    assert (code, "Alter on Cluster" in err) == (1, True), out + err
+    (use,) = OPERATIONS_BY_NAME["reassign"].documented_changes
+    needs = (
+        RequiredPermission(grant.operation, ResourceKind(grant.kind.value.title())) for grant in use.rights
+    )
+    guest.rights.set({*MONITORING_PERMISSIONS, *needs})
+    assert "Reassigned 1 partition." in guest.output_of(*words)
