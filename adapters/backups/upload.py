@@ -3,13 +3,15 @@
 from __future__ import annotations
 
 import asyncio
+from bisect import bisect_left
 from collections import defaultdict
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from itertools import zip_longest
+from operator import attrgetter
 from typing import Final, NamedTuple
 
 from ktui.adapters.backups.batch_limits import batch_limits
-from ktui.adapters.backups.file_format import NO_TIMESTAMP, to_bytes, to_headers
+from ktui.adapters.backups.file_format import NO_TIMESTAMP, StoredRecord, to_bytes, to_headers
 from ktui.adapters.backups.verification import Progress, VerifiedBackup
 from ktui.adapters.client.batches.builder import BatchBuilder
 from ktui.adapters.client.producer import Producer, ProducerBatch
@@ -89,20 +91,29 @@ class Upload:
         records = next(self._blocks, None)
         if records is None:
             return None
-        queues: defaultdict[int, list[_MarkedBatch]] = defaultdict(list)
+        shares: defaultdict[int, list[StoredRecord]] = defaultdict(list)
         for record in records:
-            queue, unmarked = queues[record.partition], self._unmarked[record.partition]
-            key, value = to_bytes(record.key), to_bytes(record.value)
-            headers = to_headers(record) if record.headers else ()
-            timestamp = NO_TIMESTAMP if record.timestamp is None else record.timestamp
-            while not queue or not queue[-1].batch.records.append(key, value, headers, timestamp):
-                batch = ProducerBatch(
-                    self._topic, record.partition, BatchBuilder(self._capacity), self._max_bytes
+            shares[record.partition].append(record)
+        return [list(self._fill_batches(partition, share)) for partition, share in shares.items()]
+
+    def _fill_batches(self, partition: int, records: Sequence[StoredRecord]) -> Iterator[_MarkedBatch]:
+        keys = [to_bytes(record.key) for record in records]
+        values = [to_bytes(record.value) for record in records]
+        headers = [to_headers(record) if record.headers else () for record in records]
+        timestamps = [NO_TIMESTAMP if record.timestamp is None else record.timestamp for record in records]
+        unmarked = self._unmarked[partition]
+        start = 0
+        while start < len(records):
+            builder = BatchBuilder(self._capacity)
+            end = start + builder.extend(keys[start:], values[start:], headers[start:], timestamps[start:])
+            marks = {}
+            while unmarked and unmarked[-1] <= records[end - 1].offset:
+                committed = unmarked.pop()
+                marks[committed] = (
+                    bisect_left(records, committed, start, end, key=attrgetter("offset")) - start
                 )
-                queue.append(_MarkedBatch(batch, {}))
-            while unmarked and unmarked[-1] <= record.offset:
-                queue[-1].marks[unmarked.pop()] = queue[-1].batch.records.count - 1
-        return list(queues.values())
+            yield _MarkedBatch(ProducerBatch(self._topic, partition, builder, self._max_bytes), marks)
+            start = end
 
     async def _send(self, producer: Producer, turn: Sequence[_MarkedBatch]) -> None:
         """Send one batch per partition. Each batch's own offset is used, because others may write in between."""

@@ -20,7 +20,7 @@ from ktui.frozen import frozen
 
 if TYPE_CHECKING:
     from ktui.adapters.records.writing.line_report import LineReport
-    from ktui.adapters.records.writing.new_records import NewRecord, ProduceResult
+    from ktui.adapters.records.writing.new_records import NewRecords, ProduceResult
 
 
 @frozen
@@ -68,7 +68,7 @@ class TopicWriter(Protocol):
 
     async def start(self) -> None: ...
 
-    async def put(self, record: NewRecord, partition: int | None = None) -> None: ...
+    async def put(self, records: NewRecords, partitions: Sequence[int | None]) -> None: ...
 
     async def flush(self) -> None: ...
 
@@ -131,7 +131,7 @@ class AdminClient(Protocol):
         Waiting for a new controller can take seconds, so `before_retry` can raise AdapterError to keep the topic.
         """
 
-    async def writer(self, topic: TopicDescription) -> TopicWriter:
+    async def writer(self, topic: TopicDescription, segment_bytes: int | None) -> TopicWriter:
         """Create a record writer for the topic. It sends nothing until it is started."""
 
     def confirm(self, api: ApiKey) -> None:

@@ -238,7 +238,7 @@ class BrokerAdmin:
 
         return await self.client.on_controller(send, timeout_s)
 
-    async def writer(self, topic: TopicDescription) -> TopicWriter:
+    async def writer(self, topic: TopicDescription, segment_bytes: int | None) -> TopicWriter:
         """Create a buffered writer for the topic that respects its `max.message.bytes`, if that can be read."""
         # Imported lazily: most changes write no records.
         from ktui.adapters.records.writing.buffered_writer import BufferedWriter
@@ -246,7 +246,8 @@ class BrokerAdmin:
         largest = topic.max_message_bytes
         if largest is None:
             largest = unknown_to_none(await best_effort(self._max_message_bytes(topic.name)))
-        return BufferedWriter(Producer(self.client, timeout_s=self._timeout_s), topic, largest_batch=largest)
+        producer = Producer(self.client, timeout_s=self._timeout_s)
+        return BufferedWriter(producer, topic, largest_batch=largest, segment_bytes=segment_bytes)
 
     async def _max_message_bytes(self, name: str) -> int | None:
         """Return the topic's effective `max.message.bytes`, usually inherited from the brokers, or None if not

@@ -5,9 +5,12 @@ than a float.
 from __future__ import annotations
 
 import json
+from codecs import BOM_UTF8
 from collections import Counter
 from json.encoder import encode_basestring
 from typing import Final, NoReturn
+
+_WHITE_SPACE: Final = " \t\n\r"
 
 
 class ExactFloat(float):
@@ -35,7 +38,7 @@ def parse_json(text: str | bytes) -> object:
     Raises DuplicateFieldError for a duplicate field, another ValueError for invalid JSON, and RecursionError for deep
     nesting.
     """
-    return _STRICT.decode(_as_text(text))
+    return _decode(_STRICT, text)
 
 
 def describe_json_error(error: ValueError | RecursionError) -> str:
@@ -56,7 +59,7 @@ def parse_json_last_wins(text: str | bytes) -> object:
 
     Raises ValueError for invalid JSON, and RecursionError for deep nesting.
     """
-    return _LAST_WINS.decode(_as_text(text))
+    return _decode(_LAST_WINS, text)
 
 
 def dump_exact_json(content: object) -> str:
@@ -90,9 +93,13 @@ def _reject_constant(name: str) -> NoReturn:
     raise ValueError(f"{name} is not valid JSON")
 
 
-def _as_text(text: str | bytes) -> str:
-    """Decode bytes as `json.loads` does."""
-    return text if isinstance(text, str) else text.decode(json.detect_encoding(text), "surrogatepass")
+def _decode(decoder: json.JSONDecoder, data: str | bytes) -> object:
+    """Parse JSON as `decoder.decode` does, whose searches for white space take a third of a small record's time."""
+    text = data if isinstance(data, str) else data.removeprefix(BOM_UTF8).decode("utf-8", "surrogatepass")
+    content, end = decoder.raw_decode(text, len(text) - len(text.lstrip(_WHITE_SPACE)))
+    if end < len(text) and (extra := text[end:].lstrip(_WHITE_SPACE)):
+        raise json.JSONDecodeError("Extra data", text, len(text) - len(extra))
+    return content
 
 
 # With options, `json.loads` builds a decoder for each call, which takes as long as parsing a small record.

@@ -62,21 +62,28 @@ from ktui.adapters.parsing.fields import (
 from ktui.adapters.parsing.sizes import parse_size_bytes
 from ktui.adapters.records.partitioning.partitioners import DEFAULT_PARTITIONER, PARTITIONERS
 from ktui.adapters.records.writing.line_report import LineReport
-from ktui.adapters.records.writing.new_records import NewRecord, ProduceResult, line_prefix
+from ktui.adapters.records.writing.new_records import (
+    NewRecord,
+    NewRecords,
+    ProduceResult,
+    has_any,
+    line_prefix,
+)
 from ktui.adapters.records.writing.preparation import RecordPreparer
 from ktui.adapters.records.writing.record_sizes import (
     JAVA_LIMIT,
     RecordTooLargeError,
     SizeLimit,
+    batch_size,
     record_size_limit,
 )
 from ktui.frozen import frozen
 
-Records = AsyncIterable[NewRecord | tuple[Harm, ...] | None]
-"""A stream of records to produce.
+Records = AsyncIterable[NewRecords | tuple[Harm, ...] | None]
+"""A stream of records to produce, in batches of those that arrived together.
 
 A None item means that no record is ready, so the buffered records are sent and their acknowledgement is
-awaited. Harms must be confirmed before the record that follows them is written.
+awaited. Harms must be confirmed before the records that follow them are written.
 """
 
 
@@ -344,9 +351,13 @@ def starting_writer(admin: AdminClient, plan: ChangePlan) -> Iterator[ChangePlan
 
 async def _create_writer(admin: AdminClient, change: Produce) -> TopicWriter:
     assert change.seen is not None
-    planned_limit = change.configs.get("max.message.bytes", "")
-    largest = int(planned_limit) if planned_limit.isdecimal() else None
-    return await admin.writer(replace(change.seen, max_message_bytes=largest))
+    limits = {
+        name: int(text)
+        for name in ("max.message.bytes", "segment.bytes")
+        if (text := change.configs.get(name, "")).isdecimal()
+    }
+    topic = replace(change.seen, max_message_bytes=limits.get("max.message.bytes"))
+    return await admin.writer(topic, limits.get("segment.bytes"))
 
 
 async def _read_configs(admin: AdminClient, topic: str) -> dict[str, str]:
@@ -402,15 +413,52 @@ async def _check_key_format(
 class _RecordChecks:
     """The checks between the input and the writer, which choose a key's partition and stop before a harm."""
 
-    def __init__(self, context: ApplyContext, change: Produce) -> None:
+    def __init__(self, context: ApplyContext, change: Produce, limit: SizeLimit) -> None:
         assert change.seen is not None
         self._context = context
         self._change = change
+        self._limit = limit
+        self._count = len(change.seen.partitions)
         named = None if change.partitioner == AUTO else change.partitioner
-        self.preparer = RecordPreparer(change.seen, change.configs, named or DEFAULT_PARTITIONER, change.warn)
+        self._preparer = RecordPreparer(
+            change.seen, change.configs, named or DEFAULT_PARTITIONER, change.warn
+        )
         self._placement = change.placement
-        self.checks_keys = change.detects_partitioner
-        """False once no further key needs `check_key`."""
+        self._checks_keys = change.detects_partitioner
+        """False once no further key needs `_check_key`."""
+
+    async def write(self, records: NewRecords, writer: TopicWriter) -> None:
+        """Pass the records to the writer. At the first that fails a check, pass those before it, and raise."""
+        passed = 0
+        try:
+            for record in records if self._has_suspects(records) else ():
+                await self._check(record)
+                passed += 1
+        except (ConfigError, RecordTooLargeError, GuardError):
+            await self._put(records[:passed], writer)
+            raise
+        await self._put(records, writer)
+
+    async def _put(self, records: NewRecords, writer: TopicWriter) -> None:
+        await writer.put(records, self._preparer.partitions_for(records))
+
+    def _has_suspects(self, records: NewRecords) -> bool:
+        """Return whether `_check` may object to one of the records."""
+        return (
+            max(filter(None, records.partitions), default=0) >= self._count
+            or not self._limit.surely_accepts(records)
+            or (has_any(records.timestamps_ms) and self._preparer.has_old_timestamp(records.timestamps_ms))
+            or (self._checks_keys and has_any(records.keys) and None in records.partitions)
+        )
+
+    async def _check(self, record: NewRecord) -> None:
+        _check_partition(self._change.topic, record, self._count)
+        if batch_size(record) > self._limit.bytes:
+            await asyncio.to_thread(self._limit.check, record)
+        if self._preparer.check_timestamp(record):
+            await self.accept(_expiry_harm(self._change, record))
+        if self._checks_keys and record.key is not None and record.partition is None:
+            await self._check_key(record)
 
     async def accept(self, *harms: Harm) -> None:
         """Return if the user confirms the harms. Raises `GuardError` otherwise."""
@@ -418,7 +466,7 @@ class _RecordChecks:
         self._change.tally.harms.extend(harms)
         await self._context.late_harms.accept(harms, self._change.ask)
 
-    async def check_key(self, record: NewRecord) -> None:
+    async def _check_key(self, record: NewRecord) -> None:
         """Detect the partitioner once, and have the user confirm a record that may miss its key."""
         if self._placement is None:
             self._placement = await _detect_partitioner(
@@ -426,11 +474,11 @@ class _RecordChecks:
             )
             for warning in self._placement.warnings():
                 self._change.note(warning)
-        self.preparer.partitioner = self._placement.partitioner
-        self.checks_keys = self._placement.is_unexplained or bool(self._placement.moved)
+        self._preparer.partitioner = self._placement.partitioner
+        self._checks_keys = self._placement.is_unexplained or bool(self._placement.moved)
         if harm := self._placement.harm(record):
             await self.accept(_with_placement_advice(harm))
-            self.checks_keys = False
+            self._checks_keys = False
 
 
 def _expiry_harm(change: Produce, record: NewRecord) -> Harm:
@@ -451,30 +499,15 @@ async def _write_records(
     Raises ConfigError, RecordTooLargeError or GuardError at the first record that is invalid or causes an
     unconfirmed harm, after writing the records before it.
     """
-    assert change.seen is not None
-    count = len(change.seen.partitions)
-    checks = _RecordChecks(context, change)
-    preparer = checks.preparer
+    checks = _RecordChecks(context, change, limit)
     try:
         async for item in change.records:
             if item is None:
                 await writer.flush()
-                continue
-            if isinstance(item, tuple):
+            elif isinstance(item, tuple):
                 await checks.accept(*item)
-                continue
-            partition = item.partition
-            if partition is not None:
-                _check_partition(change.topic, item, count)
-            if limit.needs_compression(item):
-                await asyncio.to_thread(limit.check, item)
-            if item.timestamp_ms is not None and preparer.check_timestamp(item):
-                await checks.accept(_expiry_harm(change, item))
-            if partition is None and item.key is not None:
-                if checks.checks_keys:
-                    await checks.check_key(item)
-                partition = preparer.partition_for(item, item.key)
-            await writer.put(item, partition)
+            else:
+                await checks.write(item, writer)
     except (ConfigError, RecordTooLargeError, GuardError):
         await writer.flush()
         raise

@@ -6,9 +6,13 @@ aiokafka's builder is not used: it rejects header names that are not UTF-8, and 
 from __future__ import annotations
 
 import struct
+import sys
 import time
-from collections.abc import Sequence
-from typing import Final, NamedTuple
+from collections.abc import Iterable, Sequence
+from functools import lru_cache
+from itertools import count, repeat
+from operator import sub
+from typing import Final, NamedTuple, cast
 
 from crc32c import crc32c
 
@@ -21,7 +25,10 @@ _TRANSACTIONAL: Final = 0x10
 _NO_LEADER_EPOCH: Final = -1
 _NULL: Final = b"\x01"
 """The length -1 as a varint."""
-_CACHED_VARINTS: Final = 1 << 14
+_NO_ATTRIBUTES: Final = b"\0"
+_NO_HEADERS: Final = b"\0"
+_CACHED_VARINTS: Final = 1 << 15
+Headers = tuple[tuple[str, bytes | None], ...]
 
 
 class _Varints(dict[int, bytes]):
@@ -56,7 +63,7 @@ class BatchBuilder:
         self.size = BATCH_HEADER_BYTES
         """The size that brokers compare with max.message.bytes."""
         self.is_compressed = False
-        self._capacity = capacity
+        self._capacity = sys.maxsize if capacity is None else capacity
         self.codec = 0
         self._records = bytearray()
         self._first_timestamp = self._max_timestamp = -1
@@ -69,31 +76,43 @@ class BatchBuilder:
         timestamp_ms: int | None = None,
     ) -> bool:
         """Add a record, or return False if the batch is full. The default timestamp is the current time."""
-        if timestamp_ms is None:
-            timestamp_ms = time.time_ns() // 1_000_000
-        count = self.count
-        if not count:
-            self._first_timestamp = timestamp_ms
-        record = b"".join((
-            b"\0",
-            _VARINTS[timestamp_ms - self._first_timestamp],
-            _VARINTS[count],
-            _NULL if key is None else _VARINTS[len(key)],
-            key or b"",
-            _NULL if value is None else _VARINTS[len(value)],
-            value or b"",
-            _encode_headers(headers) if headers else b"\0",
-        ))  # fmt: skip
-        record = _VARINTS[len(record)] + record
-        size = self.size + len(record)
-        if count and self._capacity is not None and size > self._capacity:
-            return False
-        self._records += record
-        self.size = size
-        if timestamp_ms > self._max_timestamp:
-            self._max_timestamp = timestamp_ms
-        self.count = count + 1
-        return True
+        return bool(self.extend([key], [value], [tuple(headers)], [timestamp_ms]))
+
+    def extend(
+        self,
+        keys: Sequence[bytes | None],
+        values: Sequence[bytes | None],
+        headers: Sequence[Headers],
+        timestamps_ms: Sequence[int | None],
+    ) -> int:
+        """Add the records in these columns until the batch is full, and return how many were added."""
+        now_ms = time.time_ns() // 1_000_000
+        timestamps = [now_ms if timestamp is None else timestamp for timestamp in timestamps_ms]
+        if not self.count:
+            self._first_timestamp = timestamps[0]
+        fields = zip(
+            repeat(_NO_ATTRIBUTES),
+            _varints(map(sub, timestamps, repeat(self._first_timestamp))),
+            _varints(count(self.count)),
+            *_lengths_and_data(keys),
+            *_lengths_and_data(values),
+            map(encode_headers, headers) if any(headers) else repeat(_NO_HEADERS),
+        )
+        varints = _VARINTS
+        free = self._capacity - self.size
+        parts: list[bytes] = []
+        for body in map(b"".join, fields):
+            length = varints[len(body)]
+            free -= len(length) + len(body)
+            if free < 0 and (parts or self.count):
+                break
+            parts += length, body
+        added = len(parts) // 2
+        self._records += b"".join(parts)
+        self._max_timestamp = max([self._max_timestamp, *timestamps[:added]])
+        self.size = BATCH_HEADER_BYTES + len(self._records)
+        self.count += added
+        return added
 
     def compress(self, limit: int | None = None) -> None:
         """Compress the batch with gzip, which every consumer can read, or with zstd if only that fits the limit.
@@ -127,13 +146,26 @@ class BatchBuilder:
         return struct.pack(">qi", 0, len(counted) + len(self._records)) + counted + self._records
 
 
-def _encode_headers(headers: Sequence[tuple[str, bytes | None]]) -> bytes:
+def _varints(numbers: Iterable[int]) -> Iterable[bytes]:
+    return map(_VARINTS.__getitem__, numbers)
+
+
+def _lengths_and_data(column: Sequence[bytes | None]) -> tuple[Iterable[bytes], Iterable[bytes]]:
+    """Return the encoded lengths of nullable bytes, and the bytes with nothing for a null."""
+    if all(column):
+        return _varints(map(len, cast("Sequence[bytes]", column))), cast("Sequence[bytes]", column)
+    if not any(column) and column.count(None) == len(column):
+        return repeat(_NULL, len(column)), repeat(b"")
+    return [_NULL if data is None else _VARINTS[len(data)] for data in column], [
+        data or b"" for data in column
+    ]
+
+
+@lru_cache(maxsize=1)
+def encode_headers(headers: Headers) -> bytes:
+    """Encode a record's headers. The last result is kept, because `--header` gives all records the same ones."""
     parts = [_VARINTS[len(headers)]]
-    for name, value in headers:
-        parts += (_length_prefixed(name.encode("utf-8", "surrogateescape")), _length_prefixed(value))
+    for text, value in headers:
+        name = text.encode("utf-8", "surrogateescape")
+        parts += (_VARINTS[len(name)], name, _NULL if value is None else _VARINTS[len(value)], value or b"")
     return b"".join(parts)
-
-
-def _length_prefixed(data: bytes | None) -> bytes:
-    """Prefix the bytes with their length as a zigzag varint, or encode None as null."""
-    return _NULL if data is None else _VARINTS[len(data)] + data

@@ -11,7 +11,7 @@ from collections.abc import Callable
 from copy import copy
 from functools import partial
 from types import NoneType
-from typing import Any, Final
+from typing import Any, Final, NamedTuple
 
 from ktui.adapters.common.decoded_text import TYPE_FIELD
 from ktui.adapters.common.exact_json import ExactFloat
@@ -91,13 +91,29 @@ def _create_patch(parsed: Any, named: dict[str, Any]) -> Patch:
     patcher = AvroPatcher(
         named,
         lambda node, content, path: serialize(node, converter.convert(node, content, path)),
-        lambda field, path: serialize(field["type"], converter.convert_field(field, {}, path)),
+        lambda field, path: serialize(field["type"], converter.convert_default(field, path)),
     )
     return partial(patcher.patch_bytes if is_plain_bytes(parsed) else patcher.patch, parsed)
 
 
 class _AmbiguousUnionError(SchemaMismatchError):
     """A value matches more than one branch of a union, or has two readings."""
+
+
+class _Step(NamedTuple):
+    """The function that converts the values of one schema node, which is chosen once for each node."""
+
+    convert: _Convert
+    node: Any
+
+
+class _Branch(NamedTuple):
+    """A union branch, as a candidate for one type of JSON value."""
+
+    name: str
+    step: _Step
+    is_record: bool
+    is_preferred: bool
 
 
 class _AvroConverter:
@@ -114,12 +130,33 @@ class _AvroConverter:
         self._is_strict = is_strict
         self.wrapper_path: str | None = None
         """The path of the innermost union wrapper around the value that is being converted."""
+        # These cache what depends only on the schema, by the identity of its nodes.
+        self._steps: dict[object, _Step] = {}
+        self._fields: dict[int, dict[str, tuple[Any, _Step]]] = {}
+        self._defaults: dict[int, object] = {}
+        self._branches: dict[tuple[int, type], list[_Branch]] = {}
 
     def convert(self, schema: Any, content: object, path: str) -> object:
         """Convert a JSON value according to `schema`. Raises `SchemaMismatchError` if it does not match."""
+        convert, node = self._step(schema)
+        return convert(self, node, content, path)
+
+    def _step(self, schema: Any) -> _Step:
+        key = schema if isinstance(schema, str) else id(schema)
+        if key not in self._steps:
+            self._steps[key] = self._choose_step(schema)
+        return self._steps[key]
+
+    def _choose_step(self, schema: Any) -> _Step:
         if isinstance(schema, list):
-            return self._convert_union(schema, content, path)
+            return _Step(_AvroConverter._convert_union, schema)
         node = schema if isinstance(schema, dict) else self._named.get(schema, {"type": schema})
+        if "connect.name" in node or logical_type(node) or node["type"] in ("bytes", "fixed"):
+            return _Step(_AvroConverter._convert_displayed, node)
+        return _Step(_CONVERTERS[node["type"]], node)
+
+    def _convert_displayed(self, node: Any, content: object, path: str) -> object:
+        """Convert a value that ktui displays in another form than Avro stores, such as a date or bytes."""
         converted = self._convert_node(node, underlying_value(content, node), path)
         if self.wrapper_path is not None and isinstance(content, str) and isinstance(converted, bytes):
             _require_one_reading(node, content, converted, path, is_nested=path != self.wrapper_path)
@@ -147,23 +184,22 @@ class _AvroConverter:
 
         Raises `SchemaMismatchError` if no branch matches or the choice is ambiguous.
         """
-        if (unwrapped := self._convert_wrapper(branches, content, path)) is not None:
+        if isinstance(content, dict) and (unwrapped := self._convert_wrapper(branches, content, path)):
             return unwrapped
-        preferred = _PREFERRED_BRANCHES.get(type(content), ())
         errors: list[SchemaMismatchError] = []
         matches: list[tuple[str, object]] = []
-        for branch in sorted(branches, key=lambda branch: self._plain_type(branch) not in preferred):
-            if matches and not self._is_strict and self._plain_type(branch) not in _RECORDS:
+        for name, (convert, node), is_record, is_preferred in self._candidates(branches, type(content)):
+            if matches and not self._is_strict and not is_record:
                 continue
             try:
-                matches.append((branch_name(branch), self.convert(branch, content, path)))
+                matches.append((name, convert(self, node, content, path)))
             except _AmbiguousUnionError:
                 raise
             except SchemaMismatchError as error:
-                if self._plain_type(branch) in preferred:
+                if is_preferred:
                     errors.append(error)
                 continue
-            if self._is_default or not (self._is_strict or self._plain_type(branch) in _RECORDS):
+            if self._is_default or not (self._is_strict or is_record):
                 break
         if len(matches) > 1:
             names = [name for name, _ in matches]
@@ -178,10 +214,22 @@ class _AvroConverter:
             raise errors[0]
         raise type_mismatch(" or ".join(map(_describe_type, branches)), path, content)
 
-    def _convert_wrapper(self, branches: list[Any], content: object, path: str) -> tuple[str, object] | None:
-        """Convert a value that names its branch with a wrapper or with `@type`. Return None for any other value."""
-        if not isinstance(content, dict):
-            return None
+    def _candidates(self, branches: list[Any], json_type: type) -> list[_Branch]:
+        """Return a union's branches in the order in which to try them for a type of JSON value."""
+        key = id(branches), json_type
+        if key not in self._branches:
+            preferred = _PREFERRED_BRANCHES.get(json_type, ())
+            candidates = [
+                _Branch(branch_name(branch), self._step(branch), kind in _RECORDS, kind in preferred)
+                for branch, kind in zip(branches, map(self._plain_type, branches), strict=True)
+            ]
+            self._branches[key] = sorted(candidates, key=lambda candidate: not candidate.is_preferred)
+        return self._branches[key]
+
+    def _convert_wrapper(
+        self, branches: list[Any], content: dict[str, object], path: str
+    ) -> tuple[str, object] | None:
+        """Convert an object that names its branch with a wrapper or with `@type`. Return None for any other."""
         for branch in branches:
             name = branch_name(branch)
             if content.get(TYPE_FIELD) == name and self._plain_type(branch) in _RECORDS:
@@ -267,7 +315,8 @@ class _AvroConverter:
     def convert_array(self, node: Any, content: object, path: str) -> object:
         if not isinstance(content, list):
             raise type_mismatch("array", path, content)
-        return [self.convert(node["items"], item, f"{path}[{index}]") for index, item in enumerate(content)]
+        convert, items = self._step(node["items"])
+        return [convert(self, items, item, f"{path}[{index}]") for index, item in enumerate(content)]
 
     def convert_map(self, node: Any, content: object, path: str) -> object:
         if not isinstance(content, dict):
@@ -280,24 +329,37 @@ class _AvroConverter:
         """Convert a JSON object to an Avro record, rejecting unknown fields and filling in defaults."""
         if not isinstance(content, dict):
             raise type_mismatch(_describe_type(node), path, content)
-        fields = {field["name"]: field for field in node["fields"]}
-        for name in content:
+        fields = self._fields_of(node)
+        for name in () if content.keys() <= fields.keys() else content:
             if name not in fields and (name, content[name]) != (TYPE_FIELD, node["name"]):
                 raise SchemaMismatchError(field_path(path, name), f"{node['name']} has no such field")
-        return {
-            name: self.convert_field(field, content, field_path(path, name)) for name, field in fields.items()
-        }
+        prefix = field_path(path, "")
+        record = {}
+        for name, (field, (convert, field_node)) in fields.items():
+            if name in content:
+                record[name] = convert(self, field_node, content[name], prefix + name)
+            else:
+                record[name] = self.convert_default(field, prefix + name)
+        return record
 
-    def convert_field(self, field: Any, content: dict[str, object], path: str) -> object:
-        """Convert one field of a record, using its default if the field is missing."""
-        if field["name"] in content:
-            return self.convert(field["type"], content[field["name"]], path)
+    def _fields_of(self, node: Any) -> dict[str, tuple[Any, _Step]]:
+        if id(node) not in self._fields:
+            self._fields[id(node)] = {
+                field["name"]: (field, self._step(field["type"])) for field in node["fields"]
+            }
+        return self._fields[id(node)]
+
+    def convert_default(self, field: Any, path: str) -> object:
+        """Return the value of a field that is missing from a record."""
         if DEFAULT_KEY not in field:
             branches = field["type"] if isinstance(field["type"], list) else [field["type"]]
             raise SchemaMismatchError(
                 path, f"missing field with no default; expected {' or '.join(map(_describe_type, branches))}"
             )
-        return _AvroConverter(self._named, is_default=True).convert(field["type"], field[DEFAULT_KEY], path)
+        if id(field) not in self._defaults:
+            converter = _AvroConverter(self._named, is_default=True)
+            self._defaults[id(field)] = converter.convert(field["type"], field[DEFAULT_KEY], path)
+        return self._defaults[id(field)]
 
 
 _Convert = Callable[[_AvroConverter, Any, object, str], object]

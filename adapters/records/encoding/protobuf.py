@@ -18,7 +18,13 @@ from ktui.adapters.records.decoding.protobuf_types import connect_schema
 from ktui.adapters.records.decoding.registry_client import Schema
 from ktui.adapters.records.encoding.encoder import Encoder
 from ktui.adapters.records.encoding.errors import SchemaMismatchError, field_path, type_mismatch
-from ktui.adapters.records.encoding.protobuf_fields import find_field, is_map, is_repeated, is_well_known_type
+from ktui.adapters.records.encoding.protobuf_fields import (
+    find_field,
+    is_map,
+    is_repeated,
+    is_well_known_type,
+    message_fields,
+)
 from ktui.adapters.records.encoding.protobuf_patch import patch_message
 
 _PARSE_ERRORS: Final = (json_format.Error, ValueError, TypeError, LookupError, AttributeError)
@@ -139,9 +145,10 @@ def _find_non_object(descriptor: Any, content: object, path: str) -> SchemaMisma
         return None
     if not isinstance(content, dict):
         return type_mismatch(descriptor.full_name, path, content)
-    for name, value in content.items():
-        field = find_field(descriptor, name)
-        if field is None or field.message_type is None or value is None:
+    fields = message_fields(descriptor)
+    for name, value in content.items() if fields else ():
+        field = fields.get(name)
+        if field is None or value is None:
             continue
         child_path, item_type = field_path(path, name), field.message_type
         parts: Iterable[tuple[str, object, object]] = ((child_path, value, None),)

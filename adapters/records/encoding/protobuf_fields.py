@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from functools import lru_cache
 from typing import Any, Final
 
 from google.protobuf import descriptor_pb2
@@ -16,7 +17,22 @@ def is_well_known_type(descriptor: Any) -> bool:
 
 def find_field(descriptor: Any, name: str) -> Any:
     """Return the field with this name or JSON name, or None."""
-    return next((field for field in descriptor.fields if name in (field.json_name, field.name)), None)
+    return _fields_by_any_name(descriptor).get(name)
+
+
+@lru_cache(maxsize=1024)
+def _fields_by_any_name(descriptor: Any) -> dict[str, Any]:
+    return {name: field for field in reversed(descriptor.fields) for name in (field.json_name, field.name)}
+
+
+@lru_cache(maxsize=1024)
+def message_fields(descriptor: Any) -> dict[str, Any]:
+    """Return the fields that hold messages or maps, by name and by JSON name."""
+    return {
+        name: field
+        for name, field in _fields_by_any_name(descriptor).items()
+        if field.message_type is not None
+    }
 
 
 def is_map(field: Any) -> bool:

@@ -83,6 +83,8 @@ class TopicEncoders:
 
     def with_schema_headers(self, headers: Headers, key: bytes | None, value: bytes | None) -> Headers:
         """Return the headers with the schema ID headers of the source record replaced by those of these encoders."""
+        if not (headers or (self.value and self.value.header) or (self.key and self.key.header)):
+            return ()
         encoders = {part: self.for_part(part) for part in RecordPart}
         replaced = [
             ID_HEADERS[part]

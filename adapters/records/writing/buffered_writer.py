@@ -1,11 +1,12 @@
-"""Writes a stream of records to one topic: chooses their partitions, fills batches, and counts what was stored."""
+"""Writes a stream of records to one topic: fills batches, sends them, and counts what was stored."""
 
 from __future__ import annotations
 
 import asyncio
 import random
-from collections import deque
-from collections.abc import Callable, Mapping
+from collections import defaultdict, deque
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import replace
 from typing import Final, NamedTuple
 
 from ktui.adapters.client.batches.builder import BatchBuilder
@@ -13,26 +14,34 @@ from ktui.adapters.client.producer import Producer, ProducerBatch
 from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.common.concurrency import shielded
 from ktui.adapters.common.errors import AdapterError, UnknownOutcomeError
-from ktui.adapters.records.partitioning.partitioners import DEFAULT_PARTITIONER, partition_for_key
 from ktui.adapters.records.writing.line_report import LineReport
-from ktui.adapters.records.writing.new_records import EMPTY_PRODUCE_RESULT, NewRecord, ProduceResult
-from ktui.adapters.records.writing.record_sizes import JAVA_LIMIT
+from ktui.adapters.records.writing.new_records import EMPTY_PRODUCE_RESULT, NewRecords, ProduceResult
 
 BATCH_BYTES: Final = 64 << 10
-_MAX_BUFFERED_BYTES: Final = 16 << 20
+"""The size of the first batches, and of all batches on a slow link."""
+_MAX_BATCH_BYTES: Final = 512 << 10
+_QUICK_SEND_S: Final = 0.1
+"""Batches grow while they are acknowledged within this time, because each request costs CPU time."""
+_FILL_RATIO: Final = 0.75
+"""How full the average batch is when pending records are sent, so that most partitions need only one."""
+_FRAMING_BYTES: Final = 10
+"""The usual size of a record's lengths and deltas."""
+_MAX_PENDING_BYTES: Final = 4 << 20
+_MAX_BUFFERED_BYTES: Final = 12 << 20
 _MAX_QUEUED_BATCHES: Final = 2
 """The maximum number of queued batches per partition, including the one in flight. It is small so that a flush
 after Ctrl-C is quick.
 """
+_COMPRESSED_RATIO: Final = 0.99
 _COMPRESSION_OVERHEAD: Final = 128
-"""How much a full batch of incompressible data can grow if the broker compresses it."""
+"""With `_COMPRESSED_RATIO`, the room for incompressible data to grow if the broker compresses it."""
 
 
 class _QueuedBatch(NamedTuple):
     """A batch that is waiting to be sent or acknowledged."""
 
     batch: ProducerBatch
-    numbers: list[int]
+    numbers: Sequence[int]
     """The `NewRecord.number` of each record."""
     size: int
 
@@ -51,19 +60,24 @@ class BufferedWriter:
         producer: Producer,
         topic: TopicDescription,
         *,
-        batch_bytes: int = BATCH_BYTES,
         largest_batch: int | None = None,
+        segment_bytes: int | None = None,
     ) -> None:
-        """Create a writer. `largest_batch` is the topic's max.message.bytes, if it is known."""
+        """Create a writer. `largest_batch` and `segment_bytes` are the topic's limits on a batch, if they are known."""
         self.largest_batch = largest_batch
         self._producer = producer
         self._topic = topic
-        self._batch_bytes = min(batch_bytes, (largest_batch or JAVA_LIMIT) - _COMPRESSION_OVERHEAD)
+        limit = min(largest_batch or BATCH_BYTES, segment_bytes or BATCH_BYTES)
+        self._max_batch_bytes = min(_MAX_BATCH_BYTES, int(limit * _COMPRESSED_RATIO) - _COMPRESSION_OVERHEAD)
+        self._batch_bytes = min(BATCH_BYTES, self._max_batch_bytes)
         self._count = len(topic.partitions)
         self._keyless = sorted({*range(self._count)} - {*topic.leaderless}) or range(self._count)
         # Otherwise, a shell loop of short runs would fill only the first partition.
         self._turn = random.randrange(len(self._keyless) or 1)
-        self._filling: dict[int, tuple[BatchBuilder, list[int]]] = {}
+        self._pending: list[NewRecords] = []
+        """The records that are not in a batch yet."""
+        self._pending_bytes = 0
+        self._pending_partitions: set[int | None] = set()
         self._queues: dict[int, deque[_QueuedBatch]] = {}
         self._buffered_bytes = 0
         self._sender: asyncio.Task[None] | None = None
@@ -79,7 +93,7 @@ class BufferedWriter:
     @property
     def line_report(self) -> LineReport:
         """Return which records are stored, by their numbers. Call `close` first."""
-        unwritten = [number for _, numbers in self._filling.values() for number in numbers]
+        unwritten = [number for records in self._pending for number in records.numbers]
         unknown: list[int] = []
         for queue in self._queues.values():
             for queued in queue:
@@ -90,22 +104,37 @@ class BufferedWriter:
         """Obtain a producer ID."""
         await self._producer.start()
 
-    async def put(self, record: NewRecord, partition: int | None = None) -> None:
-        """Add a record to the batch of `partition`, or of its own. Waits while too many batches are unacknowledged."""
+    async def put(self, records: NewRecords, partitions: Sequence[int | None]) -> None:
+        """Add records, and send them once they fill a batch for each of their partitions on average.
+
+        The partition None stands for any that has a leader. Waits while too many batches are
+        unacknowledged. By then, all of the records are in `line_report`.
+        """
         if self._error is not None:
             raise self._error
-        chosen = self._choose_partition(record) if partition is None else partition
-        while not self._append(chosen, record):
-            await self._wait_for_capacity(chosen)
-            self._enqueue(chosen)
-            chosen = self._choose_partition(record) if partition is None else partition
-        if self._buffered_bytes > _MAX_BUFFERED_BYTES:
-            await self.flush()
+        self._pending.append(replace(records, partitions=partitions))
+        self._pending_bytes += records.payload_bytes + _FRAMING_BYTES * len(records)
+        self._pending_partitions.update(partitions)
+        capacity = _FILL_RATIO * self._batch_bytes * len(self._pending_partitions)
+        if self._pending_bytes > min(capacity, _MAX_PENDING_BYTES):
+            await self.send()
+            await self._wait_until(self._has_capacity)
 
     async def send(self) -> None:
-        """Start sending the batches that are not full yet."""
-        for partition in [*self._filling]:
-            self._enqueue(partition)
+        """Start sending the records that do not fill a batch yet."""
+        records = NewRecords.joined(self._pending)
+        if not records:
+            return
+        # The builder prepares whole columns, so it gets only a little more than fits.
+        step = 2 * self._batch_bytes * len(records) // self._pending_bytes + 1
+        self._pending.clear()
+        self._pending_bytes = 0
+        self._pending_partitions.clear()
+        self._turn += 1
+        for partition, share in _by_partition(records, self._keyless[self._turn % len(self._keyless)]):
+            self._enqueue(partition, share, step)
+        if self._sender is None:
+            self._send_next()
 
     async def flush(self) -> None:
         """Wait until every record is acknowledged."""
@@ -121,42 +150,23 @@ class BufferedWriter:
             await asyncio.wait([sender])
             self._collect_results()
 
-    def _choose_partition(self, record: NewRecord) -> int:
-        """Return the record's explicit partition, its key's murmur2 partition, or the current one for keyless
-        records.
-        """
-        if record.partition is not None:
-            return record.partition
-        if record.key is not None:
-            return partition_for_key(DEFAULT_PARTITIONER, record.key, self._count)
-        return self._keyless[self._turn % len(self._keyless)]
+    def _enqueue(self, partition: int, records: NewRecords, step: int) -> None:
+        """Put the records into batches of at most `step` records, and queue those for sending."""
+        queue = self._queues.setdefault(partition, deque())
+        start = 0
+        while start < len(records):
+            builder = BatchBuilder(self._batch_bytes)
+            some = records[start : start + step]
+            added = builder.extend(some.keys, some.values, some.headers, some.timestamps_ms)
+            batch = ProducerBatch(self._topic, partition, builder, self.largest_batch)
+            queue.append(_QueuedBatch(batch, some.numbers[:added], builder.size))
+            self._buffered_bytes += builder.size
+            start += added
 
-    def _append(self, partition: int, record: NewRecord) -> bool:
-        """Add a record to the partition's open batch, and return whether it fit."""
-        if partition in self._filling:
-            builder, numbers = self._filling[partition]
-            size_before = builder.size
-        else:
-            builder, size_before = BatchBuilder(self._batch_bytes), 0
-            self._filling[partition] = builder, (numbers := [])
-        is_added = builder.append(record.key, record.value, record.headers, record.timestamp_ms)
-        if is_added:
-            numbers.append(record.number)
-        self._buffered_bytes += builder.size - size_before
-        return is_added
-
-    def _enqueue(self, partition: int) -> None:
-        """Queue the partition's open batch for sending, and start the sender if it is idle."""
-        builder, numbers = self._filling.pop(partition)
-        batch = ProducerBatch(self._topic, partition, builder, self.largest_batch)
-        self._queues.setdefault(partition, deque()).append(_QueuedBatch(batch, numbers, builder.size))
-        self._turn += 1
-        if self._sender is None:
-            self._send_next()
-
-    async def _wait_for_capacity(self, partition: int) -> None:
-        """Wait until the partition's queue can take another batch."""
-        await self._wait_until(lambda: len(self._queues.get(partition, ())) < _MAX_QUEUED_BATCHES)
+    def _has_capacity(self) -> bool:
+        """Return whether the unacknowledged batches are within their limits."""
+        longest = max(map(len, self._queues.values()), default=0)
+        return longest <= _MAX_QUEUED_BATCHES and self._buffered_bytes <= _MAX_BUFFERED_BYTES
 
     async def _wait_until(self, condition: Callable[[], bool]) -> None:
         """Wait for produce responses until the condition holds, raising the writer's error if there is one.
@@ -176,10 +186,14 @@ class BufferedWriter:
 
     async def _send_oldest_batches(self) -> None:
         """Send the oldest queued batch of each partition, record the results, and schedule the next send."""
+        started = asyncio.get_running_loop().time()
         try:
             await self._producer.send([queue[0].batch for queue in self._queues.values()])
         except AdapterError as error:
             self._error = error
+        is_quick = asyncio.get_running_loop().time() - started < _QUICK_SEND_S
+        wanted = self._batch_bytes * 2 if is_quick else max(self._batch_bytes // 2, BATCH_BYTES)
+        self._batch_bytes = min(wanted, self._max_batch_bytes)
         self._collect_results()
         self._send_next()
 
@@ -202,6 +216,17 @@ class BufferedWriter:
             self._error = _batch_error(
                 min(failed, key=lambda q: (not q.batch.may_be_stored, q.numbers[0])).batch
             )
+
+
+def _by_partition(records: NewRecords, default: int) -> list[tuple[int, NewRecords]]:
+    """Split records by their partitions. Those without one go to `default`."""
+    first = records.partitions[0]
+    if records.partitions.count(first) == len(records):
+        return [(default if first is None else first, records)]
+    indexes: defaultdict[int, list[int]] = defaultdict(list)
+    for index, partition in enumerate(records.partitions):
+        indexes[default if partition is None else partition].append(index)
+    return [(partition, records.select(share)) for partition, share in indexes.items()]
 
 
 def _batch_error(batch: ProducerBatch) -> AdapterError:

@@ -4,15 +4,17 @@ from __future__ import annotations
 
 import base64
 import binascii
+import codecs
 import json
-from collections.abc import Callable, Iterable, Iterator, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import field
+from functools import partial
+from itertools import chain, compress, repeat
 from typing import TYPE_CHECKING, Any, Final
 
 from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.exact_json import DuplicateFieldError, describe_json_error, parse_json
-from ktui.adapters.common.text_files import UTF_8_BOM, is_utf_16
 from ktui.adapters.records.encoding.copies import (
     decoded_section,
     digest_of,
@@ -22,7 +24,7 @@ from ktui.adapters.records.encoding.copies import (
 from ktui.adapters.records.encoding.digests import has_precise_numbers, has_same_bytes
 from ktui.adapters.records.encoding.edits import check_copied_numbers
 from ktui.adapters.records.encoding.encoder import bytes_from_json
-from ktui.adapters.records.writing.new_records import Header, NewRecord
+from ktui.adapters.records.writing.new_records import Header, NewRecord, NewRecords
 from ktui.frozen import frozen
 
 if TYPE_CHECKING:
@@ -50,6 +52,10 @@ _FIELDS: Final = frozenset(
 _KCAT_FIELDS: Final = {"payload", "tstype"}
 _MAX_PARTITION: Final = 2**31 - 1
 _MAX_TIMESTAMP: Final = 2**63 - 1
+_KEY: Final = RecordPart.KEY
+_VALUE: Final = RecordPart.VALUE
+"""Python 3.11 looks up the members of an enum slowly."""
+_LABELS: Final = {part: f'"{part}"' for part in RecordPart}
 _BASE64: Final = "base64"
 _CONSOLE_VALUE_BYTES: Final = 64 << 10
 """The length at which older versions truncated exported values without marking them."""
@@ -62,6 +68,14 @@ _MULTI_LINE_HINTS: Final = {
 }
 """The hints for the first line of indented JSON."""
 _KEEP_BYTES_HINT: Final = "or use --keep-bytes to write the bytes unchanged"
+
+
+class InvalidLineError(ConfigError):
+    """Raised for a line that is not a valid record. A line before it may be invalid too."""
+
+    def __init__(self, number: int, reason: str) -> None:
+        super().__init__(f"line {number}: {reason}")
+        self.number = number
 
 
 @frozen
@@ -86,41 +100,65 @@ class TextLineParser:
         """Return the length of the longest line that could yield a record of `largest_record` bytes."""
         if self.encoders is not None:
             return MAX_LINE_BYTES
-        return largest_record + len(self.separator or b"") + len(UTF_8_BOM) + len(b"\r")
+        return largest_record + len(self.separator or b"") + len(codecs.BOM_UTF8) + len(b"\r")
 
-    def parse_line(self, line: bytes, number: int) -> NewRecord | None:
-        """Parse a line into a record, or return None for a blank line where a key or JSON value is expected.
+    def parse_lines(self, lines: Sequence[bytes], first_number: int) -> NewRecords:
+        """Return the record of each line. Blank lines are skipped where a key or JSON value is expected.
 
-        Raises ConfigError if the separator is missing or the line cannot be encoded.
+        Raises InvalidLineError if a line lacks the separator or cannot be encoded.
         """
         if not self.keeps_bytes:
-            line = _strip_file_markers(line, number, _KEEP_BYTES_HINT)
-            if number == 1 and b"\r" in line and b"\n" not in line:
+            lines = _strip_file_markers(lines, first_number, _KEEP_BYTES_HINT)
+            if first_number == 1 and lines and b"\r" in lines[0] and b"\n" not in lines[0]:
                 raise ConfigError(
                     "the first line contains carriage returns, which some Mac spreadsheets use as line endings. "
                     f"Convert them to newlines, for example with `tr '\\r' '\\n'`, {_KEEP_BYTES_HINT}"
                 )
-        key, text = self.key, line
-        if not line.strip() and self.encoders is not None and self.encoders.value is not None:
-            return None
-        if self.separator is not None:
-            key, found, text = line.partition(self.separator)
-            if not found and not line.strip():
-                return None
-            if not found:
-                separator = self.separator.decode(errors="backslashreplace")
-                raise ConfigError(f"line {number}: the key separator {separator!r} is missing")
-        key = None if key == self.null else key
-        value = None if text == self.null else text
-        headers = self.headers
-        if self.encoders is not None:
-            try:
-                key = self.encoders.encode_key(key)
-                value = None if value is None else self.encoders.encode_value(value)
-            except ValueError as error:
-                raise ConfigError(f"line {number}: {error}{_json_option_hint(text)}") from None
-            headers = self.encoders.with_schema_headers(headers, key, value)
-        return NewRecord(value, key, headers, self.partition, number=number)
+        numbers: Sequence[int] = range(first_number, first_number + len(lines))
+        if self.separator is not None or (self.encoders is not None and self.encoders.value is not None):
+            lines, numbers = self._without_blank_lines(lines, numbers)
+        keys, values = self._split(lines, numbers)
+        if self.null is not None:
+            keys = [None if key == self.null else key for key in keys]
+            values = [None if value == self.null else value for value in values]
+        headers = [self.headers] * len(lines)
+        if self.encoders is not None and lines:
+            encoded = map(partial(self._encode, self.encoders), keys, values, numbers)
+            keys, values, headers = map(list, zip(*encoded, strict=True))
+        unset = [None] * len(lines)
+        return NewRecords(values, keys, headers, [self.partition] * len(lines), unset, numbers, unset)
+
+    def _without_blank_lines(
+        self, lines: Sequence[bytes], numbers: Sequence[int]
+    ) -> tuple[Sequence[bytes], Sequence[int]]:
+        """Drop the blank lines. One with a separator is a record with a blank value, unless that must be JSON."""
+        if all(lines) and not any(map(bytes.isspace, lines)):
+            return lines, numbers
+        separator = None if self.encoders is not None and self.encoders.value is not None else self.separator
+        is_kept = [bool(line.strip()) or (separator is not None and separator in line) for line in lines]
+        return list(compress(lines, is_kept)), list(compress(numbers, is_kept))
+
+    def _split(
+        self, lines: Sequence[bytes], numbers: Sequence[int]
+    ) -> tuple[Sequence[bytes | None], Sequence[bytes | None]]:
+        """Return the keys and the values of the lines."""
+        if self.separator is None or not lines:
+            return [self.key] * len(lines), lines
+        parts = list(chain.from_iterable(map(bytes.partition, lines, repeat(self.separator))))
+        if not all(found := parts[1::3]):
+            separator = self.separator.decode(errors="backslashreplace")
+            raise InvalidLineError(numbers[found.index(b"")], f"the key separator {separator!r} is missing")
+        return parts[::3], parts[2::3]
+
+    def _encode(
+        self, encoders: TopicEncoders, key: bytes | None, text: bytes | None, number: int
+    ) -> tuple[bytes | None, bytes | None, tuple[Header, ...]]:
+        try:
+            key = encoders.encode_key(key)
+            value = None if text is None else encoders.encode_value(text)
+        except ValueError as error:
+            raise InvalidLineError(number, f"{error}{_json_option_hint(text or b'')}") from None
+        return key, value, encoders.with_schema_headers(self.headers, key, value)
 
 
 @frozen
@@ -145,29 +183,31 @@ class JsonLineParser:
         del largest_record
         return MAX_LINE_BYTES
 
-    def parse_line(self, line: bytes, number: int) -> NewRecord | None:
-        """Parse a JSON line into a record, or return None if it is blank. Raises ConfigError if the line is invalid."""
-        line = _strip_file_markers(line, number)
-        if not line.strip():
-            return None
+    def parse_lines(self, lines: Sequence[bytes], first_number: int) -> NewRecords:
+        """Return the record of each line that is not blank. Raises InvalidLineError at the first invalid line."""
+        numbered = enumerate(_strip_file_markers(lines, first_number), first_number)
+        return NewRecords.of([self._parse_line(line, number) for number, line in numbered if line.strip()])
+
+    def _parse_line(self, line: bytes, number: int) -> NewRecord:
         try:
             document = parse_json(line)
         except DuplicateFieldError as error:
-            raise ConfigError(f"line {number}: {error}") from None
+            raise InvalidLineError(number, str(error)) from None
         except (ValueError, RecursionError) as error:
             reason = _MULTI_LINE_HINTS.get(b"".join(line.split())) or describe_json_error(error)
-            raise ConfigError(f"line {number}: invalid JSON: {reason}") from None
+            raise InvalidLineError(number, f"invalid JSON: {reason}") from None
         if not isinstance(document, dict):
             hint = f", but {_ARRAY_HINT}" if isinstance(document, list) else ""
-            raise ConfigError(
-                f"line {number}: expected a JSON object in the format of `ktui tail --json`{hint}"
+            raise InvalidLineError(
+                number, f"expected a JSON object in the format of `ktui tail --json`{hint}"
             )
         try:
             record = self._build_record(document, number)
         except ValueError as error:
-            raise ConfigError(f"line {number}: {error}") from None
-        for warning in self._warnings(record):
-            self.warn(number, warning)
+            raise InvalidLineError(number, str(error)) from None
+        if self.keeps_partition or self.keeps_timestamp:
+            for warning in self._warnings(record):
+                self.warn(number, warning)
         if _looks_truncated(record, document):
             self.warn(
                 number,
@@ -196,13 +236,13 @@ class JsonLineParser:
         partition = self.partition
         if partition is None and self.keeps_partition:
             partition = _integer_field(document, "partition", _MAX_PARTITION)
-        line_headers = tuple(_parse_headers(document.get("headers") or ()))
+        line_headers = tuple(_parse_headers(pairs)) if (pairs := document.get("headers")) else ()
         encoders = None if self.encoders is None else self.encoders.for_line(document, line_headers)
-        value = _encode_part(document, RecordPart.VALUE, encoders, line_headers)
+        value = _encode_part(document, _VALUE, encoders, line_headers)
         key = self._encode_key(document, encoders, line_headers)
         if "decoded" in document:
             _check_copied_numbers(document, key if self.key is None else None, encoders, line_headers)
-        headers = (*line_headers, *self.headers)
+        headers = line_headers + self.headers
         if encoders is not None:
             headers = encoders.with_schema_headers(headers, key, value)
         source = document.get("partition")
@@ -218,14 +258,14 @@ class JsonLineParser:
 
     def _check_fields(self, document: Mapping[str, Any]) -> None:
         """Raise ValueError if the JSON object is not a record, or has unknown fields or incomplete data."""
-        if document.keys() >= _KCAT_FIELDS:
-            raise ValueError(
-                "this is `kcat -J` output, which corrupts binary keys and values. Export the records with "
-                "`ktui tail --json`. If they are all text, you can convert them with "
-                "`jq -c '{key, value: .payload}'`, which drops the headers"
-            )
-        unknown = next((name for name in document if name not in _FIELDS), None)
-        if unknown is not None:
+        if not _FIELDS.issuperset(document):
+            if document.keys() >= _KCAT_FIELDS:
+                raise ValueError(
+                    "this is `kcat -J` output, which corrupts binary keys and values. Export the records with "
+                    "`ktui tail --json`. If they are all text, you can convert them with "
+                    "`jq -c '{key, value: .payload}'`, which drops the headers"
+                )
+            unknown = next(name for name in document if name not in _FIELDS)
             raise ValueError(
                 f"the field {json.dumps(unknown)} is not part of the `ktui tail --json` format and would be lost. "
                 "To write the whole line as the value, omit --json"
@@ -237,9 +277,9 @@ class JsonLineParser:
                 "the value was truncated when the console exported it. Export the record again with "
                 '`ktui tail --json`, or remove the "truncated" field to write the partial value'
             )
-        masked = str(document.get("masked") or "")
-        for part in RecordPart:
-            if part in masked and (part is RecordPart.VALUE or self.key is None):
+        masked = document.get("masked")
+        for part in RecordPart if masked else ():
+            if part in str(masked) and (part is RecordPart.VALUE or self.key is None):
                 raise ValueError(
                     f"the {part} was masked when it was read, so the hidden data would be lost. "
                     "Read the record again using a profile without `masks`"
@@ -250,7 +290,7 @@ class JsonLineParser:
     ) -> bytes | None:
         """Return the bytes of the configured key or, if there is none, of the line's key."""
         if self.key is None:
-            return _encode_part(document, RecordPart.KEY, encoders, headers)
+            return _encode_part(document, _KEY, encoders, headers)
         return self.key if encoders is None else encoders.encode_key(self.key)
 
 
@@ -271,7 +311,7 @@ def _encode_part(
     try:
         if encoder is not None:
             return encoder.encode_document(document, part, headers)
-        data = _json_to_bytes(document.get(part), f'"{part}"')
+        data = _json_to_bytes(document.get(part), _LABELS[part])
         if "decoded" in document and part in decoded_section(document):
             return resolve_without_schema(document, part, data)
     except RecursionError:
@@ -331,20 +371,21 @@ def parse_header(text: str) -> Header:
     return name, value.encode("utf-8", "surrogateescape")
 
 
-def _strip_file_markers(line: bytes, number: int, alternative: str = "") -> bytes:
-    """Strip a leading byte order mark and a trailing carriage return from a line.
+def _strip_file_markers(lines: Sequence[bytes], first_number: int, alternative: str = "") -> list[bytes]:
+    """Strip the byte order mark from the input's first line, and a trailing carriage return from every line.
 
-    Raises ConfigError for UTF-16 input, which cannot be split into lines byte by byte.
+    Raises ConfigError for the mark of UTF-16, which cannot be split into lines byte by byte.
     """
-    if number == 1:
-        if is_utf_16(line):
+    stripped = list(map(bytes.removesuffix, lines, repeat(b"\r")))
+    if first_number == 1 and stripped:
+        if stripped[0].startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)):
             suffix = f", {alternative}" if alternative else ""
             raise ConfigError(
                 "the input is UTF-16. Save it as UTF-8, for example with "
                 f"`iconv -f UTF-16 -t UTF-8 FILE`{suffix}"
             )
-        line = line.removeprefix(UTF_8_BOM)
-    return line.removesuffix(b"\r")
+        stripped[0] = stripped[0].removeprefix(codecs.BOM_UTF8)
+    return stripped
 
 
 def _json_to_bytes(value: object, label: str) -> bytes | None:

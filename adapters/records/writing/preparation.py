@@ -3,15 +3,15 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Sequence
 from math import inf
 from typing import Final
 
 from ktui.adapters.client.protocol.topic_settings import topic_settings
 from ktui.adapters.client.types import TopicDescription
-from ktui.adapters.records.partitioning.partitioners import partition_for_key
+from ktui.adapters.records.partitioning.partitioners import partitions_for_keys
 from ktui.adapters.records.record import TimestampType
-from ktui.adapters.records.writing.new_records import NewRecord
+from ktui.adapters.records.writing.new_records import NewRecord, NewRecords, has_any
 
 _RECENT_MS: Final = 3_600_000
 """The age up to which a record gets no warning when the topic's retention is unknown."""
@@ -33,28 +33,53 @@ class RecordPreparer:
         self._max_age_ms, self._age_warning = _age_limit(topic.name, configs)
         self._has_moved_key = False
 
+    def has_old_timestamp(self, timestamps_ms: Sequence[int | None]) -> bool:
+        """Return whether one of the timestamps may not survive."""
+        oldest = min([timestamp for timestamp in timestamps_ms if timestamp is not None], default=None)
+        return oldest is not None and time.time() * 1000 - oldest > self._max_age_ms
+
     def check_timestamp(self, record: NewRecord) -> bool:
         """Warn if the record's timestamp may not survive, and return whether it is past the topic's retention."""
-        if record.timestamp_ms is None or time.time() * 1000 - record.timestamp_ms <= self._max_age_ms:
+        if not self.has_old_timestamp([record.timestamp_ms]):
             return False
         self._max_age_ms = inf
         if self._age_warning:
             self._warn(record.number, self._age_warning)
         return not self._age_warning
 
-    def partition_for(self, record: NewRecord, key: bytes) -> int:
-        """Return the partition of the record's key, and warn if the source of a copy had it in another."""
-        source = None if self._has_moved_key else record.source_partition
-        partition = partition_for_key(self.partitioner, key, self._count)
-        if source is not None and source != partition and source < self._count:
-            self._has_moved_key = True
-            self._warn(
-                record.number,
-                f"{self.partitioner} moves this key from partition {source} to {partition}. If its producers "
-                "choose another partition, its records lose their order. Use --keep-partition if both topics "
-                "have the same partition count, or set --partitioner",
-            )
-        return partition
+    def partitions_for(self, records: NewRecords) -> Sequence[int | None]:
+        """Return each record's own partition, else that of its key, else None.
+
+        Warns if the source of a copy had a key in another partition.
+        """
+        if not has_any(records.keys) or None not in records.partitions:
+            return records.partitions
+        by_key = partitions_for_keys(self.partitioner, records.keys, self._count)
+        placed = [
+            by_key.get(key) if partition is None else partition
+            for key, partition in zip(records.keys, records.partitions, strict=True)
+        ]
+        if not self._has_moved_key and has_any(records.source_partitions):
+            self._check_moved_keys(records, placed)
+        return placed
+
+    def _check_moved_keys(self, records: NewRecords, placed: Sequence[int | None]) -> None:
+        for index, source in enumerate(records.source_partitions):
+            partition = placed[index]
+            if source is None or partition is None or source == partition or source >= self._count:
+                continue
+            if records.partitions[index] is None:
+                self._warn_of_moved_key(records.at(index), partition)
+                return
+
+    def _warn_of_moved_key(self, record: NewRecord, partition: int) -> None:
+        self._has_moved_key = True
+        self._warn(
+            record.number,
+            f"{self.partitioner} moves this key from partition {record.source_partition} to {partition}. If its "
+            "producers choose another partition, its records lose their order. Use --keep-partition if both "
+            "topics have the same partition count, or set --partitioner",
+        )
 
 
 def _age_limit(topic: str, configs: Mapping[str, str]) -> tuple[float, str]:

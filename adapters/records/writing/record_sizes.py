@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from typing import Final
 
-from ktui.adapters.client.batches.builder import BATCH_HEADER_BYTES, BatchBuilder
+from ktui.adapters.client.batches.builder import BATCH_HEADER_BYTES, BatchBuilder, encode_headers
 from ktui.adapters.client.protocol.compression import MAX_DECOMPRESSED_BYTES
 from ktui.adapters.common.errors import RequestError
-from ktui.adapters.records.writing.new_records import NewRecord, line_prefix
+from ktui.adapters.records.writing.new_records import NewRecord, NewRecords, line_prefix
 from ktui.frozen import frozen
 
 JAVA_LIMIT: Final = 1 << 20
@@ -15,7 +15,7 @@ JAVA_LIMIT: Final = 1 << 20
 _MESSAGE_TOO_LARGE: Final = 10
 _FIXED_FIELDS: Final = 3
 _MAX_FRAMING_BYTES: Final = 100
-"""An upper bound on the bytes that surround the key and value of a record without headers."""
+"""An upper bound on the bytes that surround the key, value and headers of a record."""
 
 
 class RecordTooLargeError(RequestError):
@@ -39,18 +39,15 @@ class SizeLimit:
         """Return the size of the largest record that may fit once compressed. ktui could not read a larger one back."""
         return max(self.bytes, MAX_DECOMPRESSED_BYTES) if self.allows_compression else self.bytes
 
-    def needs_compression(self, record: NewRecord) -> bool:
-        """Return whether the record exceeds the limit without compression."""
-        payload_bytes = len(record.key or b"") + len(record.value or b"")
-        return (bool(record.headers) or payload_bytes + _MAX_FRAMING_BYTES > self.bytes) and batch_size(
-            record
-        ) > self.bytes
+    def surely_accepts(self, records: NewRecords) -> bool:
+        """Return whether the records are so small that none needs `check`."""
+        return records.payload_bytes + _MAX_FRAMING_BYTES <= self.bytes
 
     def check(self, record: NewRecord) -> None:
         """Raise RecordTooLargeError if the record does not fit. This may compress it, which can take seconds."""
-        if not self.needs_compression(record):
-            return
         size = batch_size(record)
+        if size <= self.bytes:
+            return
         may_fit = size <= self.uncompressed_bytes
         if not (may_fit and fits_compressed(record, self.bytes)):
             even = ", even when compressed" if may_fit else ""
@@ -89,14 +86,8 @@ def fits_compressed(record: NewRecord, limit: int) -> bool:
 
 def batch_size(record: NewRecord) -> int:
     """Return the size in bytes of a batch (message format 2) that contains only this record."""
-    size = (
-        _FIXED_FIELDS
-        + _prefixed_size(record.key)
-        + _prefixed_size(record.value)
-        + _varint_size(len(record.headers))
-    )
-    for name, value in record.headers:
-        size += _prefixed_size(name.encode("utf-8", "surrogateescape")) + _prefixed_size(value)
+    size = _FIXED_FIELDS + _prefixed_size(record.key) + _prefixed_size(record.value)
+    size += len(encode_headers(record.headers))
     return BATCH_HEADER_BYTES + _varint_size(size) + size
 
 

@@ -64,7 +64,7 @@ from ktui.adapters.common.state_directory import (
 )
 from ktui.adapters.connectors.offsets import parse_offsets
 from ktui.adapters.placement.model import Move, PlacementPlan
-from ktui.adapters.records.writing.new_records import NewRecord
+from ktui.adapters.records.writing.new_records import NewRecord, NewRecords
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.fake_registry import FakeRegistry
 from tests.adapters.changes.fake_worker import FakeWorker
@@ -206,9 +206,9 @@ class Given:
     def __init__(self, *records: NewRecord | None) -> None:
         self._records = records
 
-    async def __aiter__(self) -> AsyncIterator[NewRecord | None]:
+    async def __aiter__(self) -> AsyncIterator[NewRecords | None]:
         for record in self._records:
-            yield record
+            yield NewRecords.of([record]) if isinstance(record, NewRecord) else record
 
 
 EXAMPLES: dict[str, Example] = {

@@ -26,7 +26,7 @@ from ktui.adapters.cluster.partitions import Partition
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import AdapterError, ConnectError, ConnectStep, FailureKind, RequestError
 from ktui.adapters.records.writing.line_report import LineReport
-from ktui.adapters.records.writing.new_records import NewRecord, ProduceResult
+from ktui.adapters.records.writing.new_records import NewRecord, NewRecords, ProduceResult
 from tests.adapters.changes.responding_link import RespondingLink
 from tests.support.clusters.stubs import StubPool
 
@@ -64,10 +64,11 @@ class FakeWriter:
         if self.on_change is not None:
             self.on_change()
 
-    async def put(self, record: NewRecord, partition: int | None = None) -> None:
-        if record.number == self.fails_at:
-            raise self.error
-        self.stored.append(replace(record, partition=partition))
+    async def put(self, records: NewRecords, partitions: Sequence[int | None]) -> None:
+        for record in replace(records, partitions=partitions):
+            if record.number == self.fails_at:
+                raise self.error
+            self.stored.append(record)
 
     async def flush(self) -> None:
         self.flushes += 1
@@ -188,7 +189,7 @@ class FakeAdmin:
             raise self.error
         return self.answer
 
-    async def writer(self, topic: TopicDescription) -> FakeWriter:
+    async def writer(self, topic: TopicDescription, segment_bytes: int | None) -> FakeWriter:
         self.writer_made.on_change = self.on_change
         return self.writer_made
 

@@ -28,6 +28,7 @@ from ktui.adapters.records.writing.line_report import LineReport
 from ktui.adapters.records.writing.new_records import NewRecord, ProduceResult
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.in_memory_dead_letters import InMemoryDeadLetters
+from tests.adapters.records.writing.singly import put
 from tests.support.virtual_time import run_virtual
 
 T = TypeVar("T")
@@ -53,7 +54,7 @@ class Cluster:
             try:
                 await writer.start()
                 for record in records:
-                    await writer.put(record)
+                    await put(writer, record)
                 await writer.flush()
             finally:
                 await writer.close()
@@ -102,7 +103,7 @@ AFTER_APPEND = [
 @pytest.mark.parametrize("code", AFTER_APPEND)
 def test_producer_retries_keep_the_order_and_store_each_record_once(cluster: Cluster, code: int) -> None:
     cluster.respond(lambda number, response: with_code(code) if number % 2 else response)
-    writer = cluster.writer(batch_bytes=100)
+    writer = cluster.writer(largest_batch=230)
     cluster.write(writer, *map(record, range(1, 31)))
     assert cluster.values == [b"%d" % number for number in range(1, 31)]
     assert (writer.landed, writer.line_report) == ({0: ProduceResult(30, 0, 29)}, LineReport(31))
@@ -167,10 +168,10 @@ def test_producer_retry_does_not_write_to_a_recreated_topic(cluster: Cluster) ->
 
 def test_producer_stops_after_a_rejection_and_counts_buffered_records_as_unwritten(cluster: Cluster) -> None:
     cluster.logs.rejects = lambda _: ErrorCode.INVALID_RECORD
-    writer = cluster.writer(batch_bytes=100)
+    writer = cluster.writer(largest_batch=230)
     with pytest.raises(RequestError, match="a compacted topic requires a key"):
         cluster.write(writer, record(1), *(record(number, 1) for number in range(2, 50)))
-    assert (writer.line_report, len(cluster.batches)) == (LineReport(1), 1)
+    assert (writer.line_report, len(cluster.batches)) == (LineReport(1), 2)  # One for each partition.
 
 
 def test_producer_counts_acknowledged_records_as_written_while_another_leader_is_down(
@@ -180,8 +181,8 @@ def test_producer_counts_acknowledged_records_as_written_while_another_leader_is
     writer = cluster.writer()
 
     async def interrupt() -> None:
-        await writer.put(record(1))
-        await writer.put(record(2, 1))
+        await put(writer, record(1))
+        await put(writer, record(2, 1))
         with pytest.raises(TimeoutError):
             await asyncio.wait_for(writer.flush(), 0.5)
         await writer.close()
@@ -192,11 +193,11 @@ def test_producer_counts_acknowledged_records_as_written_while_another_leader_is
 
 def test_producer_stops_accepting_records_while_a_leader_is_down(cluster: Cluster) -> None:
     cluster.admin.dead.add(1)
-    writer, accepted = cluster.writer(batch_bytes=100), []
+    writer, accepted = cluster.writer(largest_batch=230), []
 
     async def fill() -> None:
         for number in range(1_000):
-            await writer.put(record(number, value=b"x" * 30))
+            await put(writer, record(number, value=b"x" * 30))
             accepted.append(number)
 
     with pytest.raises(ConnectError):
@@ -250,7 +251,7 @@ def test_producer_waits_out_throttling_however_long_it_lasts(cluster: Cluster) -
         return {**response, "throttle_time": timedelta(seconds=60)}
 
     cluster.respond(throttle)
-    cluster.write(cluster.writer(batch_bytes=1), record(1), record(2), record(3))
+    cluster.write(cluster.writer(largest_batch=130), record(1), record(2), record(3))
     assert [round(at - times[0]) for at in times] == [0, 60, 120]
 
 
@@ -276,3 +277,19 @@ def test_a_batch_that_does_not_fit_even_compressed_is_rejected(cluster: Cluster)
 def test_producer_does_not_compress_a_large_batch_if_the_size_limit_is_unknown(cluster: Cluster) -> None:
     cluster.write(cluster.writer(), record(1, value=b"a" * (2 << 20)))
     assert [stored.data[22] & 7 for stored in cluster.logs.logs["t", 0]] == [0]
+
+
+@pytest.mark.parametrize(
+    ("limits", "smallest", "largest"),
+    [
+        ({"largest_batch": 1 << 20, "segment_bytes": 1 << 30}, 256 << 10, 512 << 10),
+        ({"largest_batch": 1 << 20, "segment_bytes": 100_000}, 64 << 10, 100_000),
+        ({}, 32 << 10, 64 << 10),
+    ],
+)
+def test_batches_grow_on_a_quick_link_only_up_to_the_known_limits(cluster, limits, smallest, largest):
+    cluster.write(
+        cluster.writer(**limits), *(record(number, value=b"x" * 20_000) for number in range(1, 200))
+    )
+    assert len(cluster.values) == 199
+    assert smallest < max(map(len, cluster.batches)) <= largest

@@ -30,6 +30,7 @@ from ktui.tui.cli.records import produce_runner
 from ktui.tui.cli.records.produce import build_line_parser
 from ktui.tui.profiles.config import _parse_config
 from tests.adapters.changes.examples import EXAMPLES
+from tests.adapters.records.writing.singly import parse_line
 from tests.support.patience import PATIENCE_S
 from tests.tui.cli.example_parser import parse
 from tests.tui.cli.usage_errors import usage_error
@@ -110,7 +111,7 @@ def test_invalid_offsets_file_error_gives_the_line_number(tmp_path: Path, text: 
 )
 def test_produce_reports_why_a_json_line_is_invalid(line: bytes, message: str) -> None:
     with pytest.raises(ConfigError, match=message):
-        JsonLineParser().parse_line(line, 1)
+        parse_line(JsonLineParser(), line, 1)
 
 
 def test_produce_prints_each_kind_of_input_warning_only_once(
@@ -128,7 +129,7 @@ def test_produce_prints_each_kind_of_input_warning_only_once(
     fine = b'{"value": "a", "partition": 0, "timestamp": 1769860800000}'
     seconds = b'{"value": "a", "partition": 0, "timestamp": 1769860800}'
     lines = (fine, seconds, seconds, b'{"value": "a"}', b'{"value": "a"}')
-    records = [parser.parse_line(line, number) for number, line in enumerate(lines, 1)]
+    records = [parse_line(parser, line, number) for number, line in enumerate(lines, 1)]
     assert [record and record.timestamp_ms for record in records][:2] == [1769860800000, 1769860800]
     in_seconds, no_partition, no_timestamp = capsys.readouterr().err.splitlines()
     assert 'line 2: "timestamp" has 10 digits and looks like seconds' in in_seconds
@@ -147,7 +148,7 @@ async def test_produce_shows_the_number_of_lines_read_if_stderr_is_a_terminal(
     records = produce_runner.InputRecords(TextLineParser(), lambda _: chunks.pop())
     with produce_runner._showing_progress(records):
         async with asyncio.timeout(PATIENCE_S):
-            assert len([record async for record in records if record]) == 1_200
+            assert sum([len(batch) async for batch in records if batch]) == 1_200
             while "lines read: 1,200" not in capsys.readouterr().err:  # noqa: ASYNC110
                 await asyncio.sleep(0)
     assert capsys.readouterr().err.isspace(), "the line is erased"

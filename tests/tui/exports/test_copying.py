@@ -26,6 +26,7 @@ from ktui.adapters.records.encoding.topic_encoders import fetch_latest_encoders,
 from ktui.adapters.records.record import Headers
 from ktui.adapters.records.writing.lines import JsonLineParser
 from tests.adapters.records.decoding.stub_registry import CONFLUENT_8, StubRegistry
+from tests.adapters.records.writing.singly import parse_line
 from tests.support.random_schemas import GeneratedSchema, schemas, text, without_logical
 from tests.support.record_lines import json_line
 from tests.support.records import record
@@ -84,7 +85,7 @@ async def test_copying_schema_encoded_records_keeps_the_payload_bytes_and_replac
         await decoder.prepare(records)
         for one, payload in zip(records, payloads, strict=True):
             line = json_line(one, decoder)
-            copy = JsonLineParser(encoders=encoders).parse_line(line.encode(), 1)
+            copy = parse_line(JsonLineParser(encoders=encoders), line.encode(), 1)
             assert copy is not None
             value, named = framed(made, payload, WRITTEN, in_headers=is_named)
             others = tuple(header for header in one.headers if header[0] != "__value_schema_id")
@@ -161,7 +162,7 @@ def test_random_raw_records_are_copied_byte_for_byte(count: int) -> None:
     for _ in range(count):
         parts = [chance.choice((None, b"", text(chance).encode(), chance.randbytes(9))) for _ in range(2)]
         one = record(key=parts[0], value=parts[1], headers=headers(chance))
-        copy = JsonLineParser().parse_line(json_line(one, Decoder()).encode(), 1)
+        copy = parse_line(JsonLineParser(), json_line(one, Decoder()).encode(), 1)
         assert copy is not None
         assert (copy.key, copy.value, copy.headers) == (one.key, one.value, one.headers)
 
@@ -186,7 +187,7 @@ async def copied(
     line = json.loads(json_line(one, decoder))
     edit(line)
     lines = JsonLineParser(encoders=fetch_latest_encoders(RegistryClient(stub.url, 5), "new", **given))
-    copy = lines.parse_line(json.dumps(line).encode(), 2)
+    copy = parse_line(lines, json.dumps(line).encode(), 2)
     assert copy is not None
     assert copy.value is None or copy.value.startswith(b"\0\0\0\0\x09")
     return copy.value and copy.value[5:]
@@ -334,8 +335,8 @@ async def test_produce_accepts_records_exported_by_earlier_ktui_releases(
     lines = JsonLineParser(
         encoders=fetch_latest_encoders(RegistryClient(stub.url, 5), "new", in_headers=False)
     )
-    copy = lines.parse_line(
-        rb'{"value": "\u0000\u0000\u0000\u0000\t\u0002\u000e", "decoded": {"value": {"cents": 7}}}', 1
+    copy = parse_line(
+        lines, rb'{"value": "\u0000\u0000\u0000\u0000\t\u0002\u000e", "decoded": {"value": {"cents": 7}}}', 1
     )
     assert copy is not None
     assert copy.value == b"\0\0\0\0\x09\x02\x0e"
@@ -356,11 +357,11 @@ async def test_copying_a_too_deeply_nested_json_value_gives_an_error_instead_of_
         encoders=fetch_latest_encoders(RegistryClient(stub.url, 5), "new", in_headers=False)
     )
     start = f'{{"value": {json.dumps(chr(0) * 4 + chr(7) + deep)}, "decoded": {{"value": '
-    copy = lines.parse_line(f"{start}{deep}}}}}".encode(), 1)
+    copy = parse_line(lines, f"{start}{deep}}}}}".encode(), 1)
     assert copy is not None
     assert copy.value == b"\0\0\0\0\x09" + deep.encode()
     with pytest.raises(ConfigError, match="line 1: the value is nested too deeply"):
-        lines.parse_line(f"{start}{deep.replace('1', '2')}}}}}".encode(), 1)
+        parse_line(lines, f"{start}{deep.replace('1', '2')}}}}}".encode(), 1)
 
 
 async def test_record_export_escapes_non_ascii_characters_in_the_decoded_value(stub: StubRegistry) -> None:
@@ -381,9 +382,9 @@ def test_produce_refuses_an_exported_record_whose_value_was_masked() -> None:
     with pytest.raises(
         ConfigError, match="line 1: the value was masked when it was read, so the hidden data would"
     ):
-        JsonLineParser().parse_line(line.encode(), 1)
+        parse_line(JsonLineParser(), line.encode(), 1)
     open_ = record(value=b'{"id": 1.10}')
-    copy = JsonLineParser().parse_line(json_line(open_, decoder).encode(), 1)
+    copy = parse_line(JsonLineParser(), json_line(open_, decoder).encode(), 1)
     assert copy is not None
     assert copy.value == open_.value
 
@@ -401,8 +402,8 @@ async def test_records_decoded_with_a_local_schema_file_are_copied_byte_for_byte
         path = b"\x02\x02" if message and before else b""
         one = record(value=before + path + payload)
         await decoder.prepare([one])
-        copy = JsonLineParser(encoders=load_file_encoders([file], "new")).parse_line(
-            json_line(one, decoder).encode(), 1
+        copy = parse_line(
+            JsonLineParser(encoders=load_file_encoders([file], "new")), json_line(one, decoder).encode(), 1
         )
         assert copy is not None
         assert copy.value == one.value

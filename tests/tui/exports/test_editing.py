@@ -42,6 +42,7 @@ from ktui.adapters.records.writing.new_records import NewRecord
 from ktui.tui.cli.records.tail_text import schema_hints
 from tests.adapters.records.decoding.stub_registry import CONFLUENT_8, StubRegistry
 from tests.adapters.records.matching.encoded_values import envelope
+from tests.adapters.records.writing.singly import parse_line
 from tests.support.random_schemas import GeneratedSchema, schemas, without_logical
 from tests.support.record_lines import json_line
 from tests.support.records import record
@@ -73,7 +74,7 @@ def like_jq(line: str) -> Any:
 
 
 def produce(line: Any, encoders: TopicEncoders | None = None) -> NewRecord:
-    written = JsonLineParser(encoders=encoders).parse_line(json.dumps(line).encode(), 1)
+    written = parse_line(JsonLineParser(encoders=encoders), json.dumps(line).encode(), 1)
     assert written is not None
     return written
 

@@ -13,7 +13,7 @@ from ktui.adapters.changes.harms import Harm, HarmKind
 from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.parsing.json_fields import try_parse_json
 from ktui.adapters.records.writing.lines import LineParser, TextLineParser
-from ktui.adapters.records.writing.new_records import NewRecord, line_prefix
+from ktui.adapters.records.writing.new_records import NewRecord, NewRecords, line_prefix
 from ktui.adapters.schemas.plain_records import (
     TopicSchemas,
     describe_unencoded,
@@ -23,38 +23,56 @@ from ktui.tui.cli.exits import print_error
 from ktui.tui.cli.records.terminal_input import TerminalInput
 from ktui.tui.text.sanitise import safe
 
-OPENING_LINES: Final = (b"{", b"[")
+_OPENING_LINES: Final = (b"{", b"[")
 """The lines with which indented JSON starts."""
-CheckedItem = NewRecord | tuple[Harm, ...]
+CheckedItem = NewRecords | tuple[Harm, ...]
 
 
 @dataclass
 class ProduceCheck:
-    """A check of the input. While `is_watching` is false, only the records in `OPENING_LINES` need to pass it."""
+    """A check of the input, which puts each harm before the record that causes it."""
 
     topic: str
     schemas: TopicSchemas
     lines: LineParser
     is_single_record: bool = False
-    is_watching: bool = True
+    _is_watching: bool = True
+    """False while only the records in `_OPENING_LINES` can be mistakes."""
     _is_first: bool = True
     _held: NewRecord | None = None
     """A line of unfinished JSON. Only the next line shows whether it is a fragment or just an invalid record."""
     _reported: set[str] = field(default_factory=set)
 
-    def concerns(self, record: NewRecord) -> bool:
-        """Return whether a record needs `inspect`, which would slow down the copy of a topic with a schema."""
-        if self._is_first or self._held is not None or record.value in OPENING_LINES:
-            return True
-        return bool(self.schemas.unencoded(record))
+    def inspect(self, records: NewRecords) -> Iterator[CheckedItem]:
+        """Yield the records that are ready to be written, and the harms between them."""
+        if not (self._is_watching or self._has_opening_line(records)):
+            yield records
+            return
+        start = 0
+        for index, record in enumerate(records):
+            if self._concerns(record):
+                if start < index:
+                    yield records[start:index]
+                yield from self._inspect_one(record)
+                start = index + 1
+        if start < len(records):
+            yield records[start:]
 
-    def inspect(self, record: NewRecord) -> Iterator[CheckedItem]:
-        """Yield the records that are ready to be written, each after its harms."""
+    def _has_opening_line(self, records: NewRecords) -> bool:
+        return self._splits_lines and any(line in records.values for line in _OPENING_LINES)
+
+    def _concerns(self, record: NewRecord) -> bool:
+        """Return whether a record needs `_inspect_one`, which would slow down the copy of a topic with a schema."""
+        if self._is_first or self._held is not None or record.value in _OPENING_LINES:
+            return True
+        return self._is_watching and bool(self.schemas.unencoded(record))
+
+    def _inspect_one(self, record: NewRecord) -> Iterator[CheckedItem]:
         yield from self.release(record)
-        is_suspect = self._is_first or record.value in OPENING_LINES
+        is_suspect = self._is_first or record.value in _OPENING_LINES
         if is_suspect and self._splits_lines and _is_unfinished_json(record.value or b""):
             self._held = record
-            self.is_watching = True
+            self._is_watching = True
         else:
             yield from self._checked(record, is_fragment=False)
 
@@ -92,10 +110,10 @@ class ProduceCheck:
         )
         self._reported.update(harm.resource for harm in harms)
         self._is_first &= not record.value
-        self.is_watching = self._is_first or (bool(self.schemas.parts) and "schema" not in self._reported)
+        self._is_watching = self._is_first or (bool(self.schemas.parts) and "schema" not in self._reported)
         if harms:
             yield harms
-        yield record
+        yield NewRecords.of([record])
 
     def _mistakes(self, record: NewRecord, *, is_fragment: bool) -> Iterator[tuple[str, str]]:
         """Yield the name and the description of each mistake."""

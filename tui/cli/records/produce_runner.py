@@ -1,6 +1,6 @@
 """Runs `ktui produce` as a single guarded and audited change that is fed by standard input.
 
-Records are read line by line, without blocking the event loop.
+Lines are read and parsed in batches, without blocking the event loop.
 """
 
 from __future__ import annotations
@@ -32,7 +32,7 @@ from ktui.adapters.records.encoding.topic_encoders import (
     fetch_latest_encoders,
     load_file_encoders,
 )
-from ktui.adapters.records.writing.lines import MAX_LINE_BYTES, JsonLineParser, LineParser
+from ktui.adapters.records.writing.lines import MAX_LINE_BYTES, InvalidLineError, JsonLineParser, LineParser
 from ktui.adapters.schemas.plain_records import TopicSchemas, look_up_schemas
 from ktui.adapters.schemas.subjects import call_registry
 from ktui.frozen import frozen
@@ -40,17 +40,17 @@ from ktui.tui.cli.changes.run_change import is_interactive, report_dry_run, repo
 from ktui.tui.cli.exits import ExitCode, exit_code_for, print_error, print_note
 from ktui.tui.cli.printing import print_change_result
 from ktui.tui.cli.progress_line import ProgressLine
-from ktui.tui.cli.records.produce_check import OPENING_LINES, CheckedItem, ProduceCheck, ask_about_harms
+from ktui.tui.cli.records.produce_check import CheckedItem, ProduceCheck, ask_about_harms
 from ktui.tui.cli.records.registry_options import RegistryOptions
 from ktui.tui.cli.records.terminal_input import TerminalInput
 from ktui.tui.text.sanitise import safe
 
-_CHUNK_BYTES: Final = 1 << 18
+_CHUNK_BYTES: Final = 1 << 20
 _SIGNAL_GRACE_S: Final = 0.001
 _PROGRESS_DELAY_S: Final = 2.0
 _PROGRESS_INTERVAL_S: Final = 0.5
-_LINES_PER_YIELD: Final = 500
-"""The number of lines to parse before yielding to the event loop."""
+_BATCH_LINES: Final = 1000
+"""The most lines to parse before yielding to the event loop."""
 
 
 @dataclass
@@ -78,7 +78,7 @@ class InputRecords:
     check: ProduceCheck | None = field(default=None, kw_only=True)
 
     async def __aiter__(self) -> AsyncIterator[CheckedItem | None]:
-        line_number, buffer, check = 1, bytearray(), self.check
+        buffer = bytearray()
         next_chunk = self._start_read()
         while True:
             if not next_chunk.done():
@@ -94,33 +94,31 @@ class InputRecords:
             next_chunk = self._start_read()
             first, *others = [chunk] if self.is_single_record else chunk.split(b"\n")
             buffer += first
-            self._check_length(buffer, line_number)
-            for start in others:
-                record = self.lines.parse_line(bytes(buffer), line_number)
-                if record is None:
-                    pass
-                elif check is not None and (
-                    check.concerns(record) if check.is_watching else record.value in OPENING_LINES
-                ):
-                    for item in check.inspect(record):
-                        yield item
-                else:
-                    yield record
-                self.position.lines = line_number
-                line_number += 1
-                buffer = bytearray(start)
-                if line_number % _LINES_PER_YIELD == 0:
-                    await asyncio.sleep(0)
-        for item in self._last_items(bytes(buffer), line_number):
+            self._check_length(buffer, self.position.lines + 1)
+            if not others:
+                continue
+            lines = [bytes(buffer), *others]
+            buffer = bytearray(lines.pop())
+            for start in range(0, len(lines), _BATCH_LINES):
+                for item in self._parse(lines[start : start + _BATCH_LINES]):
+                    yield item
+                await asyncio.sleep(0)
+        for item in self._parse([bytes(buffer)]) if buffer else ():
+            yield item
+        for item in () if self.check is None else self.check.release():
             yield item
 
-    def _last_items(self, line: bytes, line_number: int) -> Iterator[CheckedItem]:
-        """Yield the record of a last line without a line break, and any record that the check has held back."""
-        record = self.lines.parse_line(line, line_number) if line else None
-        if record is not None:
-            yield from (record,) if self.check is None else self.check.inspect(record)
-        if self.check is not None:
-            yield from self.check.release()
+    def _parse(self, lines: list[bytes]) -> Iterator[CheckedItem]:
+        """Yield the checked records of the next lines. Raises ConfigError after those before an invalid line."""
+        first_number = self.position.lines + 1
+        try:
+            records = self.lines.parse_lines(lines, first_number)
+        except InvalidLineError as error:
+            yield from self._parse(lines[: error.number - first_number])
+            raise
+        if records:
+            yield from [records] if self.check is None else self.check.inspect(records)
+        self.position.lines += len(lines)
 
     def _check_length(self, buffer: bytearray, line_number: int) -> None:
         """Raise an error if the buffered line is already too long to become a record."""

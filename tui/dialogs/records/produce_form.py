@@ -13,7 +13,7 @@ from ktui.adapters.changes.operations.produce import HEADERS, KEY, PARTITION, Pr
 from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.common.errors import AdapterError, ConfigError
 from ktui.adapters.common.schema_file import SchemaFile, find_schema_file
-from ktui.adapters.records.writing.new_records import NewRecord
+from ktui.adapters.records.writing.new_records import NewRecord, NewRecords
 from ktui.frozen import frozen
 from ktui.tui.console.feed_calls import run_on_feed
 from ktui.tui.console.state import ConsoleState
@@ -38,10 +38,10 @@ class SingleRecord:
     harms: tuple[Harm, ...] = ()
     """The harms that the user has accepted by sending the record again."""
 
-    async def __aiter__(self) -> AsyncIterator[NewRecord | tuple[Harm, ...] | None]:
+    async def __aiter__(self) -> AsyncIterator[NewRecords | tuple[Harm, ...] | None]:
         if self.harms:
             yield self.harms
-        yield self.record
+        yield NewRecords.of([self.record])
 
     async def confirm(self, harms: Sequence[Harm], confirmation: Confirmation) -> str:
         """Return the confirmation of accepted harms. Raises ConfigError to show any other."""

@@ -24,7 +24,7 @@ from ktui.adapters.common.errors import (
     UnknownOutcomeError,
 )
 from ktui.adapters.records.writing.line_report import LineReport
-from ktui.adapters.records.writing.new_records import NewRecord, ProduceResult
+from ktui.adapters.records.writing.new_records import NewRecord, NewRecords, ProduceResult
 from tests.adapters.changes.examples import Given, with_orders
 from tests.adapters.changes.fake_admin import SECOND_ID, FakeAdmin
 
@@ -179,9 +179,8 @@ async def test_produce_plan_warns_of_partitions_without_a_leader(state: Producin
 async def test_interrupted_produce_reports_how_many_records_were_written(state: Producing) -> None:
     waits = asyncio.Event()
 
-    async def records() -> AsyncIterator[NewRecord | None]:
-        for record in numbered(3):
-            yield record
+    async def records() -> AsyncIterator[NewRecords | None]:
+        yield NewRecords.of(numbered(3))
         waits.set()
         await asyncio.Event().wait()
 

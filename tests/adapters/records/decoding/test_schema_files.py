@@ -18,6 +18,7 @@ from ktui.adapters.records.decoding.schemas import SchemaRegistry
 from ktui.adapters.records.encoding.topic_encoders import load_file_encoders
 from ktui.adapters.records.record import Record, TimestampType
 from ktui.adapters.records.writing.lines import TextLineParser
+from tests.adapters.records.writing.singly import parse_line
 
 ITEM = {"type": "record", "name": "Item", "namespace": "shop", "fields": [{"name": "sku", "type": "string"}]}
 ORDER = {
@@ -42,7 +43,7 @@ LINE = b'{"first":{"sku":"a"}}'
 
 async def read_again(file: SchemaFile, line: bytes = LINE, before: bytes = b"") -> DecodedText:
     """Encode the line with the file, prefix it with `before`, and decode it as a tail does."""
-    record = TextLineParser(encoders=load_file_encoders([file], "orders")).parse_line(line, 1)
+    record = parse_line(TextLineParser(encoders=load_file_encoders([file], "orders")), line, 1)
     assert record is not None
     assert record.value is not None
     decoder = Decoder(SchemaRegistry(None, files=[file]))

@@ -21,6 +21,7 @@ from ktui.adapters.records.record import Record, TimestampType
 from ktui.adapters.records.writing.lines import TextLineParser
 from ktui.adapters.records.writing.new_records import NewRecord
 from tests.adapters.records.decoding.stub_registry import CONFLUENT_8, StubRegistry
+from tests.adapters.records.writing.singly import parse_line
 
 GUID = UUID("6ba7b810-9dad-11d1-80b4-00c04fd430c8")
 ORDER = {"type": "record", "name": "Order", "fields": [{"name": "name", "type": "string"}]}
@@ -52,8 +53,8 @@ def test_confluent_deserializer_reads_the_schema_id_header_that_ktui_writes(
     stub: StubRegistry, client: SchemaRegistryClient
 ) -> None:
     encoders = fetch_latest_encoders(RegistryClient(stub.url, 5), "orders", in_headers=True)
-    record = TextLineParser(headers=(("a", b"1"),), encoders=encoders).parse_line(
-        b'{"name": "long enough"}', 1
+    record = parse_line(
+        TextLineParser(headers=(("a", b"1"),), encoders=encoders), b'{"name": "long enough"}', 1
     )
     assert record == NewRecord(b"\x16long enough", None, (("a", b"1"), NAMED))
     read = AvroDeserializer(client, conf=BY_TOPIC)

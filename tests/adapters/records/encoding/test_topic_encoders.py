@@ -13,6 +13,7 @@ from ktui.adapters.records.encoding.topic_encoders import TopicEncoders, fetch_l
 from ktui.adapters.records.writing.lines import JsonLineParser, TextLineParser
 from ktui.adapters.records.writing.new_records import NewRecord
 from tests.adapters.records.decoding.stub_registry import StubRegistry
+from tests.adapters.records.writing.singly import parse_line
 
 ORDER = {"type": "record", "name": "Order", "fields": [{"name": "id", "type": "int"}]}
 SEVEN = b"\0\0\0\0\x65\x0e"
@@ -38,22 +39,22 @@ def encoders(stub: StubRegistry) -> TopicEncoders:
 
 def test_text_input_line_is_encoded_with_the_latest_schemas(stub: StubRegistry) -> None:
     lines = TextLineParser(separator=b":", encoders=encoders(stub))
-    assert lines.parse_line(b'c42:{"id": 7}\r', 1) == NewRecord(SEVEN, b"c42")
-    assert lines.parse_line(b" ", 2) is None
+    assert parse_line(lines, b'c42:{"id": 7}\r', 1) == NewRecord(SEVEN, b"c42")
+    assert parse_line(lines, b" ", 2) is None
     with_keys(stub)
     lines = TextLineParser(separator=b":", encoders=encoders(stub))
     for key in (b"c42", b'"c42"'):
-        assert lines.parse_line(key + b':{"id": 7}', 1) == NewRecord(SEVEN, KEY)
+        assert parse_line(lines, key + b':{"id": 7}', 1) == NewRecord(SEVEN, KEY)
 
 
 def test_key_and_value_of_a_json_input_line_are_each_encoded_with_their_schema(stub: StubRegistry) -> None:
     with_keys(stub)
     lines = JsonLineParser(encoders=encoders(stub))
     for value in ({"id": 7}, '{"id": 7}'):
-        assert lines.parse_line(json.dumps({"key": "c42", "value": value}).encode(), 1) == NewRecord(
+        assert parse_line(lines, json.dumps({"key": "c42", "value": value}).encode(), 1) == NewRecord(
             SEVEN, KEY
         )
-    assert lines.parse_line(b'{"key": "c42", "value": null}', 1) == NewRecord(None, KEY)
+    assert parse_line(lines, b'{"key": "c42", "value": null}', 1) == NewRecord(None, KEY)
 
 
 def test_exported_record_is_reencoded_with_the_schema_of_the_target_topic(stub: StubRegistry) -> None:
@@ -62,14 +63,14 @@ def test_exported_record_is_reencoded_with_the_schema_of_the_target_topic(stub: 
         "key": "k", "value": {"base64": "AAAAAAkO"}, "decoded": {"value": {"id": 7}},
         "headers": [["__value_schema_id", "x"], ["a", "1"], ["__key_schema_id", "y"]],
     }  # fmt: skip
-    assert lines.parse_line(json.dumps(given).encode(), 1) == NewRecord(
+    assert parse_line(lines, json.dumps(given).encode(), 1) == NewRecord(
         SEVEN, b"k", (("a", b"1"), ("__key_schema_id", b"y"))
     )
     given["decoded"] = {"value_not_decoded": "schema 9 is not in the registry"}
     with pytest.raises(
         ConfigError, match="line 1: the value was not decoded when it was exported: schema 9 is not"
     ):
-        lines.parse_line(json.dumps(given).encode(), 1)
+        parse_line(lines, json.dumps(given).encode(), 1)
 
 
 @pytest.mark.parametrize(
@@ -89,7 +90,7 @@ def test_encoding_error_gives_the_line_number_of_the_invalid_input(
     stub: StubRegistry, line: bytes, complaint: str
 ) -> None:
     with pytest.raises(ConfigError) as raised:
-        TextLineParser(encoders=encoders(stub)).parse_line(line, 3)
+        parse_line(TextLineParser(encoders=encoders(stub)), line, 3)
     assert str(raised.value).startswith(complaint)
 
 
@@ -132,7 +133,7 @@ def test_explicit_subjects_override_the_topic_name_strategy(stub: StubRegistry) 
     client = RegistryClient(stub.url, 5)
     others = fetch_latest_encoders(client, "copy", key_subject="orders-key", value_subject="orders-value")
     lines = TextLineParser(separator=b":", encoders=others, null=b"null")
-    assert lines.parse_line(b'c42:{"id": 7}', 1) == NewRecord(SEVEN, KEY)
-    assert lines.parse_line(b"c42:null", 1) == NewRecord(None, KEY)
+    assert parse_line(lines, b'c42:{"id": 7}', 1) == NewRecord(SEVEN, KEY)
+    assert parse_line(lines, b"c42:null", 1) == NewRecord(None, KEY)
     with pytest.raises(RegistryNotFoundError, match=r"subject shop\.Id is not in the registry"):
         fetch_latest_encoders(client, "orders", key_subject="shop.Id")

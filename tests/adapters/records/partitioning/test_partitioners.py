@@ -14,6 +14,7 @@ from ktui.adapters.records.partitioning.partitioners import (
     murmur2,
     murmur2_kafkajs,
     partition_for_key,
+    partitions_for_keys,
 )
 
 
@@ -47,6 +48,14 @@ def test_murmur2_matches_the_kafka_test_vectors(key: bytes, signed: int) -> None
 )
 def test_murmur2_matches_the_kafkajs_test_vectors(key: bytes, signed: int) -> None:
     assert murmur2_kafkajs(key) == signed & 0xFFFFFFFF
+
+
+@pytest.mark.parametrize("name", ["murmur2", "murmur2-unsigned", "crc32"])
+def test_keys_hashed_together_get_the_same_partitions_as_one_by_one(name):
+    generator = random.Random(1)
+    keys = [generator.randbytes(generator.randrange(20)) for _ in range(500)] + [b"\xff" * 16, b"\0" * 16]
+    expected = {key: partition_for_key(name, key, 2**31 - 1) for key in keys}
+    assert partitions_for_keys(name, [*keys, None, *keys], 2**31 - 1) == expected
 
 
 def test_java_and_fnv1a_hashes_match_known_values() -> None:

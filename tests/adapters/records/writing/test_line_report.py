@@ -16,6 +16,7 @@ from ktui.adapters.client.producer import Producer
 from ktui.adapters.records.writing.buffered_writer import BufferedWriter
 from ktui.adapters.records.writing.line_report import LineReport
 from ktui.adapters.records.writing.new_records import NewRecord
+from tests.adapters.records.writing.singly import put
 from tests.support.clusters.admin_cluster import AdminCluster
 
 LINES = range(1, 31)
@@ -63,9 +64,9 @@ async def test_batch_in_flight_is_unknown_after_an_interruption(monkeypatch: pyt
     writer = BufferedWriter(
         Producer(cluster.client, timeout_s=5), await BrokerAdmin(cluster.pool).topic("orders")
     )
-    await writer.put(NewRecord(b"sent", number=1))
+    await put(writer, NewRecord(b"sent", number=1))
     await writer.send()
     await is_stored.wait()
-    await writer.put(NewRecord(b"buffered", number=2))
+    await put(writer, NewRecord(b"buffered", number=2))
     await writer.close()
     assert (log.values(), writer.line_report) == ([b"sent"], LineReport(2, unknown=(1,)))

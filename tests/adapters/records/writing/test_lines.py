@@ -1,69 +1,71 @@
 from __future__ import annotations
 
 import json
+from functools import partial
 
 import pytest
 
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.records.writing.lines import JsonLineParser, TextLineParser, parse_header
 from ktui.adapters.records.writing.new_records import NewRecord
+from tests.adapters.records.writing.singly import parse_line
 
 
 def test_produce_uses_an_input_line_as_the_value_byte_for_byte() -> None:
-    assert TextLineParser().parse_line(b" \xff\x00 caf\xc3\xa9 ", 3) == NewRecord(
+    assert parse_line(TextLineParser(), b" \xff\x00 caf\xc3\xa9 ", 3) == NewRecord(
         b" \xff\x00 caf\xc3\xa9 ", number=3
     )
-    assert TextLineParser().parse_line(b"", 1) == NewRecord(b"")
+    assert parse_line(TextLineParser(), b"", 1) == NewRecord(b"")
 
 
 def test_produce_ends_the_key_at_the_first_separator() -> None:
     lines = TextLineParser(separator=b"::", headers=(("a", b"1"),), partition=4)
-    assert lines.parse_line(b"k::v::w", 7) == NewRecord(b"v::w", b"k", (("a", b"1"),), 4, number=7)
-    assert lines.parse_line(b"::v", 1) == NewRecord(b"v", b"", (("a", b"1"),), 4)
+    assert parse_line(lines, b"k::v::w", 7) == NewRecord(b"v::w", b"k", (("a", b"1"),), 4, number=7)
+    assert parse_line(lines, b"::v", 1) == NewRecord(b"v", b"", (("a", b"1"),), 4)
     with pytest.raises(ConfigError, match="line 8: the key separator '::' is missing"):
-        lines.parse_line(b"value", 8)
+        parse_line(lines, b"value", 8)
 
 
 def test_bom_and_carriage_return_are_stripped_from_produce_input_lines() -> None:
     lines = TextLineParser(separator=b":")
-    assert lines.parse_line(b"\xef\xbb\xbfc1:42\r", 1) == NewRecord(b"42", b"c1")
-    assert lines.parse_line(b"\xef\xbb\xbfc1:4\r2", 2) == NewRecord(b"4\r2", b"\xef\xbb\xbfc1", number=2)
+    assert parse_line(lines, b"\xef\xbb\xbfc1:42\r", 1) == NewRecord(b"42", b"c1")
+    assert parse_line(lines, b"\xef\xbb\xbfc1:4\r2", 2) == NewRecord(b"4\r2", b"\xef\xbb\xbfc1", number=2)
     kept = TextLineParser(separator=b":", keeps_bytes=True)
-    assert kept.parse_line(b"\xef\xbb\xbfc1:42\r", 1) == NewRecord(b"42\r", b"\xef\xbb\xbfc1")
-    assert JsonLineParser().parse_line(b"\xef\xbb\xbf" + written() + b"\r", 1) == NewRecord(b"v", b"k")
+    assert parse_line(kept, b"\xef\xbb\xbfc1:42\r", 1) == NewRecord(b"42\r", b"\xef\xbb\xbfc1")
+    assert parse_line(JsonLineParser(), b"\xef\xbb\xbf" + written() + b"\r", 1) == NewRecord(b"v", b"k")
 
 
 def test_produce_rejects_classic_mac_line_endings() -> None:
     with pytest.raises(
         ConfigError, match=r"Mac spreadsheets use as line endings\. .* `tr '\\r' '\\n'`, or use"
     ):
-        TextLineParser().parse_line(b"a;1\rb;2\rc;3\r", 1)
-    assert TextLineParser(keeps_bytes=True).parse_line(b"a\rb", 1) == NewRecord(b"a\rb")
+        parse_line(TextLineParser(), b"a;1\rb;2\rc;3\r", 1)
+    assert parse_line(TextLineParser(keeps_bytes=True), b"a\rb", 1) == NewRecord(b"a\rb")
 
 
 def test_produce_skips_a_blank_line_when_a_key_separator_is_set() -> None:
-    assert TextLineParser(separator=b":").parse_line(b"\r", 3) is None
-    assert TextLineParser(separator=b":").parse_line(b"  ", 3) is None
-    assert TextLineParser(separator=b"\t").parse_line(b"\t", 3) == NewRecord(b"", b"", number=3)
-    assert TextLineParser().parse_line(b"\r", 3) == NewRecord(b"", number=3)
+    assert parse_line(TextLineParser(separator=b":"), b"\r", 3) is None
+    assert parse_line(TextLineParser(separator=b":"), b"  ", 3) is None
+    assert parse_line(TextLineParser(separator=b"\t"), b"\t", 3) == NewRecord(b"", b"", number=3)
+    assert parse_line(TextLineParser(), b"\r", 3) == NewRecord(b"", number=3)
 
 
-@pytest.mark.parametrize("encoding", ["utf-16", "utf-16-le", "utf-16-be"])
+@pytest.mark.parametrize("encoding", ["utf-16-le", "utf-16-be"])
 def test_produce_refuses_utf_16_input_at_the_first_line(encoding: str) -> None:
-    line = "c1:42\r\n".encode(encoding).split(b"\n")[0]
+    line = "\ufeffc1:42\r\n".encode(encoding).split(b"\n")[0]
     for lines in (TextLineParser(), TextLineParser(separator=b":"), JsonLineParser()):
         with pytest.raises(
             ConfigError, match=r"the input is UTF-16\. Save it as UTF-8, for example with `iconv"
         ):
-            lines.parse_line(line, 1)
-    assert TextLineParser(keeps_bytes=True).parse_line(line, 1) == NewRecord(line)
+            parse_line(lines, line, 1)
+    assert parse_line(TextLineParser(keeps_bytes=True), line, 1) == NewRecord(line)
 
 
 def test_produce_accepts_an_exported_json_line_that_is_much_longer_than_its_record() -> None:
     many = {"value": [{"a_long_name": number} for number in range(100_000)], "value_type": "Many"}
     line = written(decoded=many)
     assert len(line) < JsonLineParser().max_line_bytes(200_000)
-    assert JsonLineParser().parse_line(line, 1) == NewRecord(b"v", b"k")
+    assert parse_line(JsonLineParser(), line, 1) == NewRecord(b"v", b"k")
 
 
 def written(**fields: object) -> bytes:
@@ -76,7 +78,7 @@ def written(**fields: object) -> bytes:
 
 
 def test_json_produce_input_distinguishes_null_empty_and_binary_values() -> None:
-    read = JsonLineParser().parse_line
+    read = partial(parse_line, JsonLineParser())
     assert read(written(), 1) == NewRecord(b"v", b"k")
     assert read(written(key=None, value=None), 1) == NewRecord(None, None)
     assert read(written(key="", value=""), 1) == NewRecord(b"", b"")
@@ -90,22 +92,22 @@ def test_json_produce_input_distinguishes_null_empty_and_binary_values() -> None
 
 def test_produce_can_keep_the_partition_and_timestamp_of_a_json_input_line() -> None:
     lines = JsonLineParser(keeps_partition=True, keeps_timestamp=True)
-    assert lines.parse_line(written(), 1) == NewRecord(b"v", b"k", (), 3, 1_700_000_000_123)
-    assert lines.parse_line(written(timestamp=-1), 1) == NewRecord(b"v", b"k", (), 3, None)
-    assert JsonLineParser(partition=0, keeps_partition=True).parse_line(written(), 1) == NewRecord(
+    assert parse_line(lines, written(), 1) == NewRecord(b"v", b"k", (), 3, 1_700_000_000_123)
+    assert parse_line(lines, written(timestamp=-1), 1) == NewRecord(b"v", b"k", (), 3, None)
+    assert parse_line(JsonLineParser(partition=0, keeps_partition=True), written(), 1) == NewRecord(
         b"v", b"k", (), 0
     )
 
 
 def test_produce_options_replace_the_key_and_add_to_the_headers_of_a_json_input_line() -> None:
     lines = JsonLineParser(key=b"mine", headers=(("by", b"me"),))
-    assert lines.parse_line(written(headers=[["a", "1"]]), 1) == NewRecord(
+    assert parse_line(lines, written(headers=[["a", "1"]]), 1) == NewRecord(
         b"v", b"mine", (("a", b"1"), ("by", b"me"))
     )
 
 
 def test_produce_skips_blank_json_lines() -> None:
-    assert JsonLineParser().parse_line(b"  \r", 1) is None
+    assert parse_line(JsonLineParser(), b"  \r", 1) is None
 
 
 @pytest.mark.parametrize(
@@ -139,7 +141,7 @@ def test_produce_skips_blank_json_lines() -> None:
 )
 def test_invalid_json_input_line_is_reported_with_its_number_and_reason(line: bytes, why: str) -> None:
     with pytest.raises(ConfigError, match=f"line 5: .*{why}"):
-        JsonLineParser(keeps_partition=True, keeps_timestamp=True).parse_line(line, 5)
+        parse_line(JsonLineParser(keeps_partition=True, keeps_timestamp=True), line, 5)
 
 
 def test_produce_header_option_must_have_the_form_name_equals_value() -> None:

@@ -7,7 +7,7 @@ from zlib import crc32
 
 import pytest
 
-from ktui.adapters.records.writing.new_records import NewRecord
+from ktui.adapters.records.writing.new_records import NewRecord, NewRecords
 from ktui.adapters.records.writing.preparation import RecordPreparer
 from tests.adapters.changes.fake_admin import FakeAdmin
 
@@ -22,8 +22,7 @@ def warned_lines(configs: dict[str, str], records: list[NewRecord]) -> list[int]
     for record in records:
         if preparer.check_timestamp(record):
             lines.append(-record.number)
-        if record.key is not None and record.partition is None:
-            preparer.partition_for(record, record.key)
+    preparer.partitions_for(NewRecords.of(records))
     return lines
 
 

@@ -21,6 +21,7 @@ from ktui.tui.cli.records.produce_runner import InputRecords
 from ktui.tui.cli.records.registry_options import RegistryOptions
 from ktui.tui.cli.root import command_line
 from ktui.tui.profiles.config import config_path
+from tests.adapters.records.writing.singly import parse_line
 from tests.support.patience import PATIENCE_S
 
 DEFAULTS = {
@@ -69,7 +70,7 @@ class Chunks:
 
 
 async def values(records: InputRecords) -> list[bytes | None]:
-    return [record.value async for record in records if record is not None]
+    return [value async for batch in records if batch is not None for value in batch.values]
 
 
 async def test_produce_splits_input_lines_regardless_of_chunk_boundaries() -> None:
@@ -84,7 +85,7 @@ async def test_produce_splits_input_lines_regardless_of_chunk_boundaries() -> No
 
 async def test_produce_counts_blank_json_input_lines_when_numbering_lines() -> None:
     records = InputRecords(JsonLineParser(), Chunks([b'\n{"value":"a"}\n\n{"value":"b"}']))
-    assert [r.number async for r in records if r is not None] == [2, 4]
+    assert [number async for batch in records if batch is not None for number in batch.numbers] == [2, 4]
 
 
 async def test_interrupted_produce_discards_a_truncated_last_input_line() -> None:
@@ -98,7 +99,7 @@ async def test_interrupted_produce_discards_a_truncated_last_input_line() -> Non
     async def consume() -> None:
         async for record in InputRecords(TextLineParser(), read):
             if record is not None:
-                seen.append(record.value)
+                seen.extend(record.values)
                 time.sleep(0.05)  # noqa: ASYNC251 - the loop is busy while the signal and the end of input arrive
 
     task = asyncio.ensure_future(consume())
@@ -135,7 +136,7 @@ async def test_produce_input_reader_yields_none_while_waiting_for_the_rest_of_a_
 
     async def gather() -> None:
         async for record in InputRecords(TextLineParser(), read):
-            await seen.put(record)
+            await seen.put(record and record.at(0))
 
     gathering = asyncio.create_task(gather())
     try:
@@ -189,7 +190,7 @@ def test_produce_ignores_a_schema_registry_from_the_profile_or_the_environment(
 
 def test_key_or_value_equal_to_the_null_marker_is_parsed_as_null() -> None:
     lines = build_line_parser(**{**DEFAULTS, "key_separator": ":", "null_marker": "null"})  # type: ignore[arg-type]
-    assert [lines.parse_line(line, 1) for line in (b"null:nulls", b"k:null")] == [
+    assert [parse_line(lines, line, 1) for line in (b"null:nulls", b"k:null")] == [
         NewRecord(b"nulls", None),
         NewRecord(None, b"k"),
     ]

@@ -3,16 +3,18 @@
 from __future__ import annotations
 
 import termios
+from io import BytesIO
 from random import Random
-from unittest.mock import Mock
+from unittest.mock import AsyncMock, Mock
 
 import pytest
 
 from ktui.adapters.common.decoded_text import RecordPart
+from ktui.adapters.common.errors import AdapterError, ConfigError
 from ktui.adapters.common.schema_ids import ID_HEADERS
 from ktui.adapters.records.writing.buffered_writer import BufferedWriter
 from ktui.adapters.records.writing.lines import TextLineParser
-from ktui.adapters.records.writing.new_records import NewRecord
+from ktui.adapters.records.writing.new_records import NewRecord, NewRecords
 from ktui.adapters.schemas.plain_records import TopicSchemas
 from ktui.tui.cli.records.line_editor import LineEditor
 from ktui.tui.cli.records.produce_check import ProduceCheck
@@ -74,7 +76,9 @@ async def test_likely_mistake_is_reported_once_before_the_first_record(
     harms = [item for item in items if isinstance(item, tuple)]
     assert harms == items[:1] if option else not harms
     assert all(option in harm.sentence for (harm,) in harms)
-    assert [item.number for item in items[len(harms) :]] == [*range(1, len(data.splitlines()) + 1)]
+    assert [record.number for item in items[len(harms) :] for record in item] == [
+        *range(1, len(data.splitlines()) + 1)
+    ]
 
 
 @pytest.mark.parametrize(("data", "subjects"), [(b'[]\n{\n "a": 1\n}', ()), (b"\0\0\0\0\1\2\ntext", VALUE)])
@@ -85,7 +89,7 @@ async def test_later_mistake_is_reported_before_its_line(
     check = ProduceCheck("orders", TopicSchemas(subjects), lines)
     records = InputRecords(lines, Mock(side_effect=[data, b""]), check=check)
     first, (harm,), second, *_ = [item async for item in records if item]
-    assert (first.number, harm.sentence[:7], second.number) == (1, "line 2:", 2)
+    assert ([*first.numbers], harm.sentence[:7], second.numbers[0]) == ([1], "line 2:", 2)
 
 
 @pytest.mark.parametrize("data", [b"a\x04\x04", b"a\r\x04"])
@@ -95,9 +99,34 @@ def test_echo_ends_with_one_line_break(data: bytes) -> None:
     assert "".join(echoed) == "a\n"
 
 
-def test_keyless_records_can_start_at_any_partition_with_a_leader() -> None:
+async def test_keyless_records_can_start_at_any_partition_with_a_leader() -> None:
     topic = Mock(partitions=range(4), leaderless=(2,))
-    assert {BufferedWriter(Mock(), topic)._choose_partition(NewRecord(b"x")) for _ in range(100)} == {0, 1, 3}
+    producer = Mock(send=AsyncMock(side_effect=AdapterError("stop")))
+    for _ in range(100):
+        writer = BufferedWriter(producer, topic)
+        await writer.put(NewRecords.of([NewRecord(b"x")]), [None])
+        with pytest.raises(AdapterError):
+            await writer.flush()
+    assert {batch.partition for call in producer.send.mock_calls for batch in call.args[0]} == {0, 1, 3}
+
+
+@pytest.mark.parametrize("chunk_bytes", [1, 7, 1 << 20])
+async def test_lines_before_an_invalid_one_are_yielded_with_their_numbers(chunk_bytes):
+    data = b"a:1\r\n\nb:null\n" * 700 + b"no separator\nc:3\nnone here\n"
+    data = data[-60:].partition(b"null\n")[2] if chunk_bytes < 100 else data
+    file = BytesIO(data)
+    records = []
+
+    async def read_all():
+        async for item in InputRecords(KEYED, lambda _: file.read(chunk_bytes)):
+            records.extend(item or ())
+
+    with pytest.raises(ConfigError, match=f"^line {data.splitlines().index(b'no separator') + 1}: the key"):
+        await read_all()
+    lines = data.splitlines()[:-3]
+    assert [(record.number, record.key, record.value) for record in records] == [
+        (number, line[:1], b"1" if line == b"a:1" else None) for number, line in enumerate(lines, 1) if line
+    ]
 
 
 async def test_single_record_with_windows_line_endings_reaches_the_encoder() -> None:
@@ -105,4 +134,4 @@ async def test_single_record_with_windows_line_endings_reaches_the_encoder() -> 
     records = InputRecords(
         TextLineParser(encoders=encoders), Mock(side_effect=[document, b""]), is_single_record=True
     )
-    assert [record.value async for record in records if record] == [document.upper()]
+    assert [item.values async for item in records if item] == [[document.upper()]]

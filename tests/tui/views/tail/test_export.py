@@ -14,6 +14,7 @@ from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.records.decoding.decoder import Decoder
 from ktui.adapters.records.writing.lines import JsonLineParser
 from ktui.tui.views.tail.export import export_records
+from tests.adapters.records.writing.singly import parse_line
 from tests.tui.scripted_tail import record
 
 WHOLE = record(1, value=b"x" * 65_536, headers=(("source", b"shop"),))
@@ -34,7 +35,7 @@ def test_record_export_file_is_readable_only_by_its_owner(exported: Path) -> Non
 
 def test_importing_an_exported_record_fails_if_its_value_is_flagged_as_truncated(exported: Path) -> None:
     with pytest.raises(ConfigError, match="line 2: the value was truncated"):
-        JsonLineParser().parse_line(exported.read_bytes().splitlines()[1], 2)
+        parse_line(JsonLineParser(), exported.read_bytes().splitlines()[1], 2)
 
 
 def test_import_warns_about_a_value_that_looks_truncated_but_has_no_truncated_flag(exported: Path) -> None:
@@ -42,5 +43,5 @@ def test_import_warns_about_a_value_that_looks_truncated_but_has_no_truncated_fl
     parser = JsonLineParser(warn=lambda number, _: warned.append(number))
     for number, document in enumerate(map(json.loads, exported.read_text().splitlines()), 1):
         document.pop("truncated", None)
-        assert parser.parse_line(json.dumps(document).encode(), number) is not None
+        assert parse_line(parser, json.dumps(document).encode(), number) is not None
     assert warned == [2]
