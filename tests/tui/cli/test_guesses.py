@@ -102,7 +102,7 @@ POINTED = """
     topic list --brokers 1 -> -b HOST:PORT
     topic create t -p 3 -> '--partitions 3'
     topic create t -c cleanup.policy=compact -> '--config KEY=VALUE'
-    topic create t 3 -> --partitions 12
+    topic create t 3 -> --partitions 3
     topic add-partitions t --num 3 -> 'ktui topic alter TOPIC --partitions N'
     topic config set t a=b -> 'ktui config set --topic TOPIC KEY=VALUE'
     topic reassign t -> 'ktui partition reassign'

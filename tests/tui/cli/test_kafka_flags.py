@@ -71,7 +71,7 @@ def test_broker_list_flag_is_accepted_before_the_subcommand() -> None:
         ("topic create --topic --dry-run", "'--topic' requires an argument"),
         ("topic delete --topic -p prod", "'--topic' requires an argument"),
         ("topic create --topic t --partitions", "'--partitions' requires an argument"),
-        ("topic create a --topic b", "unexpected extra argument"),
+        ("topic alter a --topic b --partitions 2", "unexpected extra argument"),
         ("topic create t -b a:1 --broker-list b:1", "more than once"),
         ("--broker-list a:1 -b b:1 topic create t", "more than once"),
         ("tail t --offset -5", "expected an offset"),

@@ -106,13 +106,9 @@ class ChangeCommand(StrictCommand):
         confirmed, validate_only = given.pop(CONFIRMED, None), given.pop(VALIDATE_ONLY, False)
         change = operation.build_change(parse_field_values(operation, given))
         operation_for(change).check(change)
-        compares = bool(given.get("if_not_exists"))
         run_command(
             lambda: self.finish(
-                change_cluster(
-                    target, change, confirmed=confirmed, is_tried=validate_only, compares=compares
-                ),
-                given,
+                change_cluster(target, change, confirmed=confirmed, is_tried=validate_only), given
             )
         )
 

@@ -5,23 +5,20 @@ from __future__ import annotations
 import shlex
 import sys
 from collections.abc import Callable, Sequence
-from functools import partial
 from typing import TYPE_CHECKING
 
 from ktui.adapters.changes.change import Change, SubjectKind
 from ktui.adapters.changes.dry_run import NO_VALIDATION, ONE_PARTITION, validate_if_possible
 from ktui.adapters.changes.guard import GuardName
 from ktui.adapters.changes.harms import Harm, without_absent_harms
-from ktui.adapters.changes.optional_reads import optional_reads_timeout
 from ktui.adapters.changes.outdated_plans import as_reviewed
 from ktui.adapters.changes.plan import ChangeOutcome, ChangePlan, ChangeProgress, ChangeStage, OutcomeState
 from ktui.adapters.changes.registry import operation_for
-from ktui.adapters.changes.topic_spec import CreateTopic
 from ktui.adapters.changes.topics.configs import SECRET
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common import daemon_thread
 from ktui.adapters.common.errors import GuardError, RequestError
-from ktui.adapters.live.oneshot import OpenCluster, open_cluster
+from ktui.adapters.live.oneshot import open_cluster
 from ktui.tui.cli.change_report import current_report
 from ktui.tui.cli.changes.drawing import print_disk_chart
 from ktui.tui.cli.exits import ExitCode, print_error
@@ -45,45 +42,17 @@ async def change_cluster(
     confirmed: str | None = None,
     is_tried: bool = False,
     tells: Callable[[str], None] = print_change_result,
-    compares: bool = False,
 ) -> int:
     """Connect to the cluster, apply the change and return the exit code.
 
     With `is_tried`, the cluster only validates the change. `tells` receives the success message.
-    With `compares`, a topic to create is compared with an existing one.
     """
     scope = operation_for(change).read_scope(change)
     async with open_cluster(target, for_change=True, scope=scope) as cluster:
         await (cluster.snapshot() if scope.topics is None else cluster.wait_until_reachable())
-        try:
-            if is_tried:
-                return await validate_change(cluster.operator, change)
-            return await execute_change(cluster.operator, change, confirmed=confirmed, tells=tells)
-        except RequestError as error:
-            if compares and isinstance(change, CreateTopic):
-                await _note_differences(cluster, change, error)
-            raise
-
-
-async def _note_differences(cluster: OpenCluster, change: CreateTopic, error: RequestError) -> None:
-    """Print how the topic differs from the request, if the error says that it exists."""
-    from ktui.adapters.changes.operations.create_topic import is_existing_topic_error
-    from ktui.adapters.changes.reassignments.moving_topic import read_reassignments
-    from ktui.adapters.changes.topics.differences import find_differences
-
-    if not is_existing_topic_error(error):
-        return
-    reads_configs = bool(change.configs) and await cluster.reads_configs_safely()
-    admin, timeout_s = cluster.operator.admin, cluster.operator.timeout_s
-    read_moves = partial(read_reassignments, admin, timeout_s=timeout_s)
-    with optional_reads_timeout(timeout_s):
-        differences = await find_differences(admin, change, read_moves, reads_configs=reads_configs)
-    current_report().differences = [one._asdict() for one in differences]
-    for setting, requested, actual in differences:
-        if actual is None:
-            print_error(f"note: could not check whether {change.name} has {setting}={requested}.")
-        else:
-            print_error(f"note: {change.name} has {setting}={safe(actual)}, not {requested}.")
+        if is_tried:
+            return await validate_change(cluster.operator, change)
+        return await execute_change(cluster.operator, change, confirmed=confirmed, tells=tells)
 
 
 async def execute_change(

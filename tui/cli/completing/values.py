@@ -39,7 +39,7 @@ _FIXED: Final[dict[str, Callable[[], Iterable[object]]]] = {
     "sandbox upgrade version": lambda: _adapters("sandbox.releases:VERSIONS"),
 }
 """The values that a parameter's own parser checks, by flag or by command and flag. They are imported on demand."""
-_NOT_EXISTING: Final = frozenset({"--confirm", "topic create name", "topic restore --as"})
+_NOT_EXISTING: Final = frozenset({"--confirm", "topic create names", "topic restore --as"})
 """The parameters whose topic is new, or must be typed to confirm a change."""
 
 

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Any, Final
 import click
 
 from ktui.adapters.client.connections.config import ConnectionConfig
-from ktui.adapters.common.errors import NothingToDoError, RequestError
+from ktui.adapters.common.errors import NothingToDoError
 from ktui.tui.cli.changes.change_command import CONFIRMED, ChangeCommand
 from ktui.tui.cli.csv_output import csv_option
 from ktui.tui.cli.exits import run_command
@@ -300,33 +300,53 @@ topic.add_command(
 
 
 class _ConditionalCommand(ChangeCommand):
-    """A topic change that has `--if-exists` or `--if-not-exists`, and succeeds if that condition is not met."""
+    """A topic change that has `--if-exists`, and succeeds with it if the topic is missing."""
 
     async def finish(self, applying: Awaitable[int], given: Mapping[str, Any]) -> int:
-        from ktui.adapters.changes.operations.create_topic import is_existing_topic_error
         from ktui.adapters.changes.topic_checks import TopicMissingError
 
         try:
             return await applying
-        except RequestError as error:
-            is_missing, exists = isinstance(error, TopicMissingError), is_existing_topic_error(error)
-            if (is_missing and given.get("if_exists")) or (exists and given.get("if_not_exists")):
+        except TopicMissingError as error:
+            if given.get("if_exists"):
                 raise NothingToDoError(str(error)) from error
             raise
 
 
-create_topic = _ConditionalCommand(
+class _CreateCommand(ChangeCommand):
+    """`topic create`, which makes one change for each name."""
+
+    def run(self, operation: Operation[Any], target: ConnectionConfig, given: dict[str, Any]) -> None:
+        from ktui.tui.cli.topics.creating import run_create_command
+
+        del operation
+        require_address(target)
+        run_create_command(target, given)
+
+
+def _refuse_counts(_: click.Context, __: click.Parameter, names: tuple[str, ...]) -> tuple[str, ...]:
+    if number := next(filter(str.isdecimal, names[1:]), None):
+        raise click.UsageError(f"{number} would become a topic. Did you mean --partitions {number}?")
+    return names
+
+
+create_topic = _CreateCommand(
     "create",
     "create-topic",
-    """Create a topic.
+    """Create topics.
 
-    Waits until every partition has a leader.
+    All of them get the same settings. Waits until every partition has a leader.
     """,
+    in_place_of={
+        "name": [
+            click.Argument(["names"], metavar="TOPIC...", nargs=-1, required=True, callback=_refuse_counts)
+        ]
+    },
     besides=(
         click.Option(
             ["--if-not-exists"],
             is_flag=True,
-            help="Succeed if the topic already exists, and note how its partitions or configs differ.",
+            help="Skip a topic that already exists, and note how its partitions or configs differ.",
         ),
     ),
 )

@@ -19,7 +19,7 @@ from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.cluster.compatible import KAFKA_COMPATIBLE
 from ktui.adapters.cluster.model import Mode
-from ktui.adapters.common.errors import ConnectionLostError
+from ktui.adapters.common.errors import ConfigError, ConnectionLostError
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.in_memory_cluster import InMemoryCluster
 from tests.adapters.changes.in_memory_groups import with_groups
@@ -39,7 +39,7 @@ def admin(monkeypatch, tmp_path) -> FakeAdmin:
             operator=executor, wait_until_reachable=done, snapshot=done, reads_configs_safely=done
         )
 
-    for name in ("changes.run_change", "topics.changing", "groups.changing"):
+    for name in ("changes.run_change", "topics.changing", "topics.creating", "groups.changing"):
         monkeypatch.setattr(f"ktui.tui.cli.{name}.open_cluster", open_cluster)
     monkeypatch.setattr("ktui.tui.cli.exits.exit_process", sys.exit)
     return admin
@@ -238,3 +238,23 @@ def test_interrupted_deletion_is_reported_as_it_is_audited(admin, capsys, tmp_pa
     assert "others" in interrupted["message"]
     assert f"not deleted: {kept}\n" in output.err
     assert len(list(tmp_path.rglob("*others*.json"))) == is_sent
+
+
+def test_several_topics_are_created_once_each(report, admin):
+    result = report("topic create one two one --partitions 2")
+    assert [change["outcome"]["state"] for change in result.changes] == ["done", "done"]
+    assert [len(admin.topics[name].partitions) for name in ("one", "two")] == [2, 2]
+
+
+def test_no_topic_is_created_if_one_of_the_names_is_taken_or_invalid(admin):
+    assert run("topic create one orders") == 1
+    for names in ("a/b", "a.b a_b"):
+        with pytest.raises(ConfigError):
+            run(f"topic create one {names}")
+    assert "one" not in admin.topics
+
+
+def test_existing_topics_among_several_are_skipped_and_compared(report, admin):
+    result = report("topic create orders one --partitions 7 --if-not-exists")
+    assert (result.changed, len(admin.topics["one"].partitions)) == (True, 7)
+    assert [(one["topic"], one["setting"]) for one in result.differences] == [("orders", "partitions")]

@@ -132,9 +132,15 @@ def admin(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> FakeAdmin:
         except AdapterError as error:
             sys.exit(exit_code_for(error))
 
-    for name in ("changes.run_change", "topics.changing", "records.produce_runner"):
+    for name in ("changes.run_change", "topics.changing", "topics.creating", "records.produce_runner"):
         monkeypatch.setattr(import_module(f"ktui.tui.cli.{name}"), "open_cluster", open_cluster)
-    for name in ("changes.change_command", "topics.changing", "groups.deleting", "records.produce"):
+    for name in (
+        "changes.change_command",
+        "topics.changing",
+        "topics.creating",
+        "groups.deleting",
+        "records.produce",
+    ):
         monkeypatch.setattr(import_module(f"ktui.tui.cli.{name}"), "run_command", run_command)
     return admin
 

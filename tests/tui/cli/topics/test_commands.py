@@ -11,12 +11,11 @@ from collections.abc import Mapping
 from contextlib import nullcontext
 from functools import partial
 from pathlib import Path
-from unittest.mock import AsyncMock
+from unittest.mock import AsyncMock, patch
 
 import click
 import pytest
 
-from ktui.adapters.changes.operations.create_topic import CreateTopicOperation
 from ktui.adapters.changes.outdated_plans import outdated_plan_error
 from ktui.adapters.changes.preconditions import Precondition
 from ktui.adapters.changes.topic_spec import CreateTopic, DeleteTopic
@@ -31,8 +30,7 @@ from ktui.adapters.common.errors import ConfigError, GuardError, NoResponseError
 from ktui.adapters.polling.topic_details import TopicDetails
 from ktui.adapters.topic_users.model import Check, Gap, Role, TopicUser, TopicUsers, UserKind
 from ktui.tui.cli.changes import run_change
-from ktui.tui.cli.changes.change_command import parse_field_values
-from ktui.tui.cli.topics import describing
+from ktui.tui.cli.topics import creating, describing
 from ktui.tui.cli.topics.changing import delete_topics
 from ktui.tui.cli.topics.commands import create_topic
 from ktui.tui.cli.topics.describing import describe_topics
@@ -208,9 +206,12 @@ async def test_topic_describe_names_the_streams_application_that_owns_the_topic(
 
 async def create(stage: Stage, words: str) -> int:
     """Run `ktui topic create` with these arguments."""
-    operation, given = CreateTopicOperation(), create_topic.make_context("create", words.split()).params
-    change = operation.build_change(parse_field_values(operation, given))
-    return await run_change.change_cluster(stage.target, change, is_tried=given["validate_only"])
+    given = create_topic.make_context("create", words.split()).params
+    changes = creating.build_creations(given)
+    with patch.object(creating, "open_cluster", run_change.open_cluster):
+        return await creating.create_topics(
+            stage.target, changes, if_not_exists=False, validates_only=given["validate_only"]
+        )
 
 
 async def test_topic_create_sends_the_request_and_prints_the_outcome(
