@@ -7,6 +7,7 @@ from contextlib import contextmanager
 from contextvars import ContextVar
 
 from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.changes.groups.known_groups import remembering_groups
 from ktui.adapters.changes.operation import PlanContext
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.polling.scope import Scope
@@ -21,7 +22,8 @@ def planned_together() -> Iterator[None]:
     """Make all plans in the block share their sources. They must be for one cluster."""
     token = _SHARED.set([])
     try:
-        yield
+        with remembering_groups():
+            yield
     finally:
         _SHARED.reset(token)
 

@@ -29,6 +29,8 @@ from ktui.adapters.topic_users.model import Check, Gap
 
 _MAX_DESCRIBED_GROUPS: Final = 50
 """The maximum number of groups described per coordinator and topic. Groups with members come first."""
+_MAX_TOPICS_TO_FIND: Final = 10
+"""With more topics, all groups are read whole, because finding the consumers names every partition for each group."""
 _MAX_GROUPS_READ_WHOLE: Final = 250
 """The most groups of one coordinator that are read without first finding the consumers among them.
 
@@ -147,7 +149,8 @@ class GroupScan:
                 + suggest("group", "list", "--lag")
             )
             return
-        if self.saves_round_trips and len(groups) <= _MAX_GROUPS_READ_WHOLE:
+        has_many_topics = len(self._partitions) > _MAX_TOPICS_TO_FIND
+        if has_many_topics or (self.saves_round_trips and len(groups) <= _MAX_GROUPS_READ_WHOLE):
             by_type = ([one for one in groups if one.type is kind] for kind in GroupType)
             await gather_all(
                 self._read_whole(link, batch)

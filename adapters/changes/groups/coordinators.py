@@ -10,6 +10,7 @@ from functools import partial
 from typing import Final, TypeVar
 
 from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.changes.groups.known_groups import known_group, remember_groups
 from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort, optional_timeout_s
 from ktui.adapters.client.client import Send, before_change
 from ktui.adapters.client.connections.codec import ApiKey, supports
@@ -88,6 +89,8 @@ def _raise_refusal(listed: ListedGroups) -> None:
 
 async def listed_group(admin: AdminClient, name: str) -> GroupListing | None:
     """Return the group's listing, which names its coordinator. None does not prove that the group is absent."""
+    if (known := known_group(name)) is not None:
+        return known
     listed = await (await _directory(admin)).list_unverified()
     _raise_refusal(listed)
     return listed.groups.get(name)
@@ -100,6 +103,7 @@ async def search_groups(admin: AdminClient, names: Collection[str]) -> ListedGro
     """
     listed = await (await _directory(admin)).find(names)
     _raise_refusal(listed)
+    remember_groups(listed.groups)
     for name in names:
         if (reason := listed.why_unavailable(name)) is not None:
             code = ErrorCode.COORDINATOR_NOT_AVAILABLE
@@ -127,6 +131,8 @@ async def require_group(admin: AdminClient, name: str) -> CurrentGroup:
 
     Raises RequestError if the group does not exist, and AuthorizationError if it may not be described.
     """
+    if (group := await _describe_known_group(admin, name)) is not None:
+        return group
     listed = await search_groups(admin, [name])
     if name not in listed.groups:
         silent = listed.possible_coordinators(name)
@@ -150,6 +156,8 @@ async def require_listings(admin: AdminClient, names: Sequence[str]) -> list[Gro
 
 async def fetch_group_or_new(admin: AdminClient, name: str) -> CurrentGroup:
     """Fetch a group's members and offsets, or return a new empty group if no broker can have it."""
+    if (group := await _describe_known_group(admin, name)) is not None:
+        return group
     listed = await search_groups(admin, [name])
     if name in listed.groups:
         return await describe_group(admin, listed.groups[name])
@@ -160,6 +168,19 @@ async def fetch_group_or_new(admin: AdminClient, name: str) -> CurrentGroup:
     return CurrentGroup(
         placeholder, GroupDescription(name, "Empty", (), ""), {}, is_new=True, similar=similar
     )
+
+
+async def _describe_known_group(admin: AdminClient, name: str) -> CurrentGroup | None:
+    """Describe a group by its earlier listing. Return None if only a new listing can tell what became of it."""
+    listed = known_group(name)
+    if listed is None:
+        return None
+    try:
+        group = await describe_group(admin, listed)
+    except RequestError:
+        return None
+    # A coordinator reports a group of another type as dead, like a deleted one.
+    return None if group.seen.state == "Dead" else group
 
 
 async def describe_group(admin: AdminClient, listed: GroupListing) -> CurrentGroup:

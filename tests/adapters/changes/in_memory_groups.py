@@ -111,7 +111,7 @@ class InMemoryGroups:
             "groups": [
                 {
                     "group_id": str(name),
-                    "group_state": "Stable" if self.members.get(str(name)) else "Empty",
+                    "group_state": self._state(str(name)),
                     "protocol_type": "consumer",
                     "protocol_data": "range" if self.members.get(str(name)) else "",
                     "members": self.members.get(str(name), []),
@@ -119,6 +119,11 @@ class InMemoryGroups:
                 for name in request.groups
             ]
         }
+
+    def _state(self, name: str) -> str:
+        if self.members.get(name):
+            return "Stable"
+        return "Empty" if name in self.offsets else "Dead"
 
     def _describe_share(self, request: Any) -> Mapping[str, Any]:
         return {"groups": [{"group_id": str(name), "group_state": "Empty"} for name in request.group_ids]}

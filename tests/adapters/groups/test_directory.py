@@ -226,6 +226,14 @@ async def test_plans_know_whether_they_have_seen_every_group(
     assert (commits.by_partition[0], commits.is_complete) == ({GROUP: 20} if is_loaded else {}, is_loaded)
 
 
+async def test_scan_of_many_topics_does_not_name_them_for_every_group(cluster, monkeypatch):
+    monkeypatch.setattr("ktui.adapters.topic_users.groups.find_consumers", None)
+    topics = {"orders": [0]} | {f"other-{number}": [0] for number in range(10)}
+    scan = GroupScan(BrokerAdmin(cluster.pool, timeout_s=SHORT_S).client, topics)
+    await scan.run(cluster.brokers)
+    assert (GROUP in scan.reports, list(scan.gaps())) == (True, [])
+
+
 async def test_group_of_a_loading_coordinator_is_neither_missing_nor_new(cluster: CoordinatorCluster) -> None:
     leader = cluster.unload(GROUP)
     for fetch in (coordinators.fetch_group_or_new, coordinators.require_group):

@@ -13,6 +13,7 @@ from ktui.adapters.changes.groups.coordinators import (
     reject_hidden_topics,
     require_group,
 )
+from ktui.adapters.changes.groups.known_groups import remembering_groups
 from ktui.adapters.changes.groups.offsets_file import format_offsets_csv, read_offsets
 from ktui.adapters.changes.groups.reset_change import (
     ResetOffsets,
@@ -115,9 +116,10 @@ async def reset_groups(
             if not executor.is_dry_run and not any(plan.refusals for plan in plans):
                 command = _command_with_confirmations(target, plans, exports=exports)
                 plans = await _confirm_harms(plans, confirmed, command)
-            return await _apply_plans(
-                executor, sorted(plans, key=lambda plan: not plan.refusals), print_result
-            )
+            with remembering_groups():
+                return await _apply_plans(
+                    executor, sorted(plans, key=lambda plan: not plan.refusals), print_result
+                )
         codes = []
         with planned_together():
             for change in changes:
