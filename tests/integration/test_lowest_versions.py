@@ -17,6 +17,8 @@ from tests.support.programs.terminal import ROOT
 pytestmark = [pytest.mark.matrix, pytest.mark.timeout(1500)]
 TESTS: Final = (
     "tests/adapters/records/decoding",
+    # It compares with the newest confluent-kafka, which does not install beside the lowest versions.
+    "--ignore=tests/adapters/records/decoding/test_protobuf_builtins.py",
     "tests/adapters/records/encoding",
     "tests/adapters/authentication/test_java_stores.py",
     "tests/adapters/common/test_java_properties.py",
@@ -45,9 +47,7 @@ def test_decoding_and_completion_work_with_the_lowest_direct_versions(tmp_path: 
     lowest = ("--resolution", "lowest-direct", "--only-binary", ":all:")
     bounded = (*project["dependencies"], *project["optional-dependencies"]["registry"])
     (tmp_path / "bounded.txt").write_text("\n".join(bounded))
-    pins = run(
-        uv, "pip", "compile", "--python", python, "--no-deps", "--quiet", *lowest, tmp_path / "bounded.txt"
-    )
+    pins = run(uv, "pip", "compile", "--python", python, "--quiet", *lowest, tmp_path / "bounded.txt")
     (tmp_path / "pins.txt").write_text(pins)
     run(
         uv,
