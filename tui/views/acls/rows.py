@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Hashable, Iterable, Sequence
+from functools import cache, cached_property
 from typing import Final
 
 from ktui.adapters.acls.evaluate import OPERATIONS, AccessDecision, AccessVerdict, evaluate_all_operations
@@ -62,15 +63,33 @@ LEGEND: Final = "✓ allowed  ✕ denied  - no ACL  enter: explain"
 SUPER_USERS_NOTE: Final = "Super users bypass ACLs. Brokers do not report super users."
 
 
-def acl_rows(entries: Iterable[AclEntry], matches: Callable[[str], bool], column: str) -> list[Row]:
-    """Return a row for each ACL whose principal or resource name matches, keyed by the ACL itself.
+class AclRows:
+    """A row for each ACL whose principal or resource name matches, keyed by the ACL itself and built when shown."""
 
-    The rows are sorted by resource name if `column` is "name", and otherwise keep their order.
-    """
-    shown = [entry for entry in entries if matches(entry.principal) or matches(entry.name)]
-    if column == "name":
-        shown.sort(key=lambda entry: (entry.name, entry.kind, entry))
-    return [_acl_row(entry) for entry in shown]
+    def __init__(
+        self, entries: Iterable[AclEntry], matches: Callable[[str], bool], column: str, *, is_reversed: bool
+    ) -> None:
+        """Sort the rows by resource name if `column` is "name", and otherwise keep their order."""
+        matches = cache(matches)  # Many ACLs share a principal or a name.
+        self._entries = [entry for entry in entries if matches(entry.principal) or matches(entry.name)]
+        if column == "name":
+            self._entries.sort(key=lambda entry: (entry.name, entry.kind, entry))
+        if is_reversed:
+            self._entries.reverse()
+
+    @property
+    def count(self) -> int:
+        return len(self._entries)
+
+    def row(self, index: int) -> Row:
+        return _acl_row(self._entries[index])
+
+    def index_of(self, key: Hashable) -> int | None:
+        return self._indexes.get(key)
+
+    @cached_property
+    def _indexes(self) -> dict[Hashable, int]:
+        return {entry: index for index, entry in enumerate(self._entries)}
 
 
 def _acl_row(entry: AclEntry) -> Row:

@@ -7,13 +7,14 @@ from typing import TYPE_CHECKING
 
 from ktui.adapters.acls.model import AclEntry
 from ktui.adapters.acls.queries import fetch_acls
+from ktui.adapters.common.steps import Steps
 from ktui.tui.actions.selection import Selection
 from ktui.tui.resources.acls import SelectedAcl
 from ktui.tui.subject import NO_SUBJECT, Kind, Subject, subject_of
 from ktui.tui.views.acls import rows as acl_rows
 from ktui.tui.views.acls.access_view import AccessView
 from ktui.tui.views.help_page import HelpPage
-from ktui.widgets.tables.rows import Row
+from ktui.widgets.tables.rows import RowModel
 
 if TYPE_CHECKING:
     from ktui.adapters.live.connect import LiveCluster
@@ -41,8 +42,10 @@ class AclsView(AccessView[AclEntry]):
     async def fetch(self, cluster: LiveCluster) -> tuple[AclEntry, ...]:
         return await fetch_acls(cluster.pool)
 
-    def rows(self, values: tuple[AclEntry, ...]) -> list[Row]:
-        return acl_rows.acl_rows(values, self._matches_name, self.sort[0])
+    def build(self) -> Steps[RowModel]:
+        yield from ()
+        column, is_reversed = self.sort
+        return acl_rows.AclRows(self.reader.value or (), self._matches_name, column, is_reversed=is_reversed)
 
     def _row_subject(self, key: Hashable) -> Subject:
         """Return the ACL, with the topic or group that it names, or with all those that its pattern covers."""
