@@ -8,15 +8,14 @@ from collections.abc import Sequence
 from json.encoder import encode_basestring_ascii
 from typing import Final
 
-from msgspec.json import Encoder
-
-_ENCODER: Final = Encoder()
 _NEEDS_ESCAPE: Final = re.compile(r"[^\x00-\x7e]+")
 
 
 def dump_plain_json(contents: Sequence[object]) -> list[str]:
     """Serialize each value as compact JSON. They must not contain floats or bytes, which msgspec spells differently."""
-    return list(map(bytes.decode, map(_ENCODER.encode, contents)))
+    from msgspec.json import encode  # The console does not need it until records are decoded or exported.
+
+    return list(map(bytes.decode, map(encode, contents)))
 
 
 def json_strings(texts: Sequence[str]) -> list[str]:

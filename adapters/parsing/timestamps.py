@@ -9,7 +9,7 @@ from __future__ import annotations
 import re
 from collections.abc import Sequence
 from datetime import UTC, date, datetime, time, timedelta, timezone, tzinfo
-from functools import lru_cache
+from functools import cache, lru_cache
 from time import time as time_now
 from typing import Final
 
@@ -93,8 +93,17 @@ def future_time_warning(at_ms: int) -> str:
 
 def iso_utc(at_ms: int) -> str:
     """Format a timestamp as `2026-11-23T13:00:00.000Z`. Raises OverflowError beyond the year 9999."""
-    minute, rest = divmod(at_ms, 60_000)
-    return f"{_iso_minute(minute)}:{rest // 1000:02}.{rest % 1000:03}Z"
+    return _iso_second(at_ms // 1000) + _iso_fraction(at_ms % 1000)
+
+
+@lru_cache(maxsize=256)
+def _iso_second(second: int) -> str:
+    return f"{_iso_minute(second // 60)}:{second % 60:02}"
+
+
+@cache
+def _iso_fraction(ms: int) -> str:
+    return f".{ms:03}Z"
 
 
 @lru_cache(maxsize=256)

@@ -95,7 +95,7 @@ class RecordColumns(Sequence[RawRecord]):
 
     def size(self) -> RecordsSize:
         """Estimate the memory used by these records, and return it with the length of their longest value."""
-        lengths = list(map(len, filter(None, self.values)))
+        lengths = lengths_of(self.values)
         memory = OVERHEAD * len(self) + sum(lengths) + total_length(self.keys)
         if any(self.headers):
             headers = list(chain.from_iterable(self.headers))
@@ -136,4 +136,7 @@ def total_length(column: Iterable[bytes | None]) -> int:
 
 def lengths_of(column: Sequence[Any]) -> list[int]:
     """Return the length of each key or value, which is 0 for null."""
-    return list(map(len, column)) if all(column) else [len(data or b"") for data in column]
+    try:
+        return list(map(len, column))
+    except TypeError:
+        return [len(data or b"") for data in column]

@@ -77,7 +77,10 @@ def _bytes_cells(column: Sequence[Any]) -> Sequence[str]:
     try:
         return json_strings(list(map(bytes.decode, column)))
     except UnicodeDecodeError:
-        return list(map(json.dumps, map(bytes_to_json, column)))
+        return [
+            f'{{"base64": "{each["base64"]}"}}' if isinstance(each, dict) else json.dumps(each)
+            for each in map(bytes_to_json, column)
+        ]
 
 
 def _header_cells(headers: Sequence[Headers]) -> list[str]:

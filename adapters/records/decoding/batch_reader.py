@@ -131,8 +131,9 @@ def _read_singly(
             return groups.values(), index
         reading, reasons = _read_one(decoder, record, part) if data[index] is not None else (None, ())
         label = reading and (reasons, _shape(reading))
-        if (group := groups.get(label)) is None:
-            group = groups[label] = ReadingGroup([], [], reading, [], *reasons)
+        if label not in groups:
+            groups[label] = ReadingGroup([], [], reading, [], *reasons)
+        group = groups[label]
         group.indexes.append(index)
         group.data.append(data[index])
         if reading is not None:
