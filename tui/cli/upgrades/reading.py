@@ -6,11 +6,13 @@ import sys
 import time
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
+from dataclasses import replace
 from functools import partial
 from typing import Final
 
 from ktui.adapters.changes.shell import format_ktui_command
 from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.cluster.model import BrokerState
 from ktui.adapters.common.errors import NotSupportedError, RequestError
 from ktui.adapters.live.advice import with_advice
 from ktui.adapters.live.oneshot import open_cluster
@@ -53,6 +55,12 @@ async def show_features(target: ConnectionConfig, *, as_json: bool) -> int:
     async with open_cluster(target, with_timeline=False) as cluster:
         await cluster.wait_until_reachable()
         facts = await UpgradeCheck(target, cluster.pool, cluster.controllers, None).read_nodes()
+        # ZooKeeper drops the registration of a broker that is down, so only its replicas reveal it.
+        brokers = (await cluster.connected()).brokers
+    missing = {each.id for each in brokers if each.state is BrokerState.MISSING} - {
+        each.id for each in facts.brokers
+    }
+    facts = replace(facts, fenced_brokers=frozenset(missing.union(facts.fenced_brokers)))
     if as_json:
         print_json(features_document(facts))
     else:
@@ -61,7 +69,7 @@ async def show_features(target: ConnectionConfig, *, as_json: bool) -> int:
         print_note(f"cannot connect to controller {controller}")
     if Evidence.QUORUM in facts.gaps:
         print_note(f"controllers may be missing: {facts.gaps[Evidence.QUORUM]}")
-    gaps = [f"broker {broker} is registered but down" for broker in sorted(facts.fenced_brokers)]
+    gaps = [f"broker {broker} is down" for broker in sorted(facts.fenced_brokers)]
     if Evidence.NODES in facts.gaps:
         gaps.append(facts.gaps[Evidence.NODES])
     return report_gaps(gaps)
