@@ -9,10 +9,12 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Sequence
 from itertools import chain
 from operator import itemgetter
-from typing import Any, NamedTuple, overload
+from typing import TYPE_CHECKING, Any, NamedTuple, overload
 
-from ktui.adapters.client.batches.compiled_reader import RawRecord
 from ktui.adapters.records.record import HEADER_OVERHEAD, OVERHEAD, Headers
+
+if TYPE_CHECKING:  # The screens that only decode records do not need the reader of batches.
+    from ktui.adapters.client.batches.compiled_reader import RawRecord
 
 
 class RecordsSize(NamedTuple):
@@ -32,7 +34,7 @@ class _Row(NamedTuple):
     headers: Headers
 
 
-class RecordColumns(Sequence[RawRecord]):
+class RecordColumns(Sequence["RawRecord"]):
     """A sequence of raw records with one list per field. Slices are copies, and a missing timestamp is -1."""
 
     __slots__ = ("_columns",)

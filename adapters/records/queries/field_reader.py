@@ -24,16 +24,8 @@ from ktui.adapters.records.decoding.formats import as_json, decode_if_text, is_t
 from ktui.adapters.records.decoding.stray_bytes import has_stray_bytes, repair_json, text_or_hex
 from ktui.adapters.records.key_values import field_views, key_value
 from ktui.adapters.records.lazy_records import MixedRecords, in_batches
-from ktui.adapters.records.queries.json_values import (
-    CellKind,
-    FieldColumn,
-    Selected,
-    merge_columns,
-    one_or_many,
-    parse_document,
-    select,
-    select_columns,
-)
+from ktui.adapters.records.queries.field_columns import CellKind, FieldColumn, merge_columns, select_columns
+from ktui.adapters.records.queries.json_values import Selected, one_or_many, parse_document, select
 from ktui.adapters.records.queries.stored_keys import ReadableKey, StoredKey
 from ktui.adapters.records.query_spec import Absence, FieldValue, RecordField
 from ktui.adapters.records.record import Record

@@ -9,7 +9,7 @@ from functools import partial
 from ktui.adapters.records.decoding.decoder import Decoder
 from ktui.adapters.records.queries.field_reader import FieldReader
 from ktui.adapters.records.query_spec import RecordField
-from ktui.tui.exports.record_fields import field_csv_lines, field_json_lines, field_text_lines
+from ktui.tui.exports.field_lines import field_csv_lines, field_json_lines, field_text_lines
 from ktui.tui.exports.record_lines import LineFormat
 
 

@@ -22,8 +22,8 @@ from ktui.adapters.records.tail_start import LastRecords, Latest
 from ktui.tui.console.settings import ConsoleSettings
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.exports.csv_table import csv_line
+from ktui.tui.exports.field_lines import field_csv_lines
 from ktui.tui.exports.new_files import new_export
-from ktui.tui.exports.record_fields import field_csv_lines
 from ktui.tui.exports.record_json import json_lines
 from ktui.tui.exports.record_lines import LineFormat, format_records
 from ktui.tui.text.chart_data import file_stem
