@@ -101,7 +101,7 @@ _COMMON_OPTIONS: Final = (
     "--read-only",
 )
 _ONE_SHOT: Final = frozenset(
-    {"status", "topic", "group", "config", "partition", "acl", "user", "quota", "mirror", "tail"}
+    {"status", "topic", "group", "config", "partition", "acl", "user", "quota", "mirror"}
 )
 """The commands that neither draw a screen nor serve requests, so that a pause for garbage collection does no harm."""
 

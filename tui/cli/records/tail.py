@@ -15,6 +15,7 @@ from ktui.adapters.common.data_formats import (
     DataFormat,
     RecordFormats,
 )
+from ktui.adapters.common.gc_tuning import collect_rarely
 from ktui.adapters.records.filters import conditions
 from ktui.adapters.records.filters.filter import Filter
 from ktui.adapters.records.filters.parser import compile_regex, parse_filter, parse_partition_list
@@ -196,6 +197,8 @@ def tail(
         raise click.UsageError("--fields cannot be used with a count. Name the fields with --count-by.")
     chosen = _parse_field_options(fields) or (DEFAULT_FIELDS if as_csv else ())
     spec = replace(spec, query=query, wait_s=target.timeout_s)
+    if not spec.follows:
+        collect_rarely()
     read = tail_topic if query.is_plain else query_topic
     run_command(lambda: read(target, spec, as_json=as_json, fields=chosen, as_csv=as_csv))
 
