@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import argparse
 import json
+import shlex
 import sys
 import time
 import traceback
@@ -16,6 +17,9 @@ from tests.benchmarks.peers import baselines, broker_cpu, commands, consoles, ex
 from tests.benchmarks.peers.clusters import BENCH_CLUSTERS, BenchCluster
 from tests.benchmarks.peers.curves import CURVES, chart_svg
 from tests.benchmarks.peers.figures import TRIALS, Figures
+from tests.benchmarks.peers.survey.lab import running_lab
+from tests.benchmarks.peers.survey.row import SIZES
+from tests.benchmarks.peers.survey.runner import HEADING, survey
 from tests.benchmarks.peers.table import headlines, lines, published, with_figures
 from tests.benchmarks.peers.tools import KTUI, PEERS_DIR, Tool, find_tools, kaskade
 from tests.support.programs.terminal import ROOT
@@ -39,6 +43,9 @@ def main() -> None:
     if options.startup:
         compare_startup(log)
         return
+    if options.survey is not None:
+        run_survey(options)
+        return
     tools, versions = find_tools(log)
     figures = Figures(options.json, versions, keeps_others=bool(options.only))
     failed = []
@@ -56,6 +63,18 @@ def main() -> None:
     print("\n".join(lines(published(figures.document))))
     if failed:
         sys.exit(f"Some clusters failed, so the manual is unchanged. To retry them, add: {' '.join(failed)}")
+
+
+def run_survey(options: argparse.Namespace) -> None:
+    """Print the survey's table row by row, and exit with an error if a tool failed or gave a wrong result."""
+    failed = []
+    with running_lab(shlex.join(KTUI.words)) as lab:
+        print(HEADING)
+        for result in survey(lab, options.survey, options.size or SIZES, options.trials):
+            print(result.line, flush=True)
+            failed += [result.name] if result.failure else []
+    if failed:
+        sys.exit(f"These rows failed: {'; '.join(failed)}")
 
 
 def compare_startup(log: Callable[[str], None]) -> None:
@@ -128,6 +147,15 @@ def _arguments() -> argparse.Namespace:
     mode.add_argument(
         "--broker-cpu", action="store_true", help="measure only the CPU that idle consoles cost a broker"
     )
+    mode.add_argument(
+        "--survey",
+        nargs="?",
+        const="",
+        metavar="REGEX",
+        help="time every command and screen, or the rows that match, beside kcat and a confluent-kafka script",
+    )
+    parser.add_argument("--size", choices=SIZES, action="append", help="survey only this size")
+    parser.add_argument("--trials", type=int, default=TRIALS, help="the number of trials in the survey")
     return parser.parse_args()
 
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 import contextlib
 import os
 import re
+import resource
 import signal
 import subprocess
 import sys
@@ -42,6 +43,8 @@ class RunCost:
     seconds: float
     memory_mb: float
     output: str = ""
+    cpu_s: float = 0.0
+    """The CPU time of the process and its children."""
 
 
 def in_parallel(lines: Iterable[str]) -> Words:
@@ -54,7 +57,7 @@ def in_parallel(lines: Iterable[str]) -> Words:
 def run(command: Command) -> RunCost | str:
     """Run a command, and return its cost or the reason why it failed."""
     with tempfile.TemporaryDirectory(prefix="ktui-peers-") as directory:
-        code, ran = _timed(command.words, Path(directory))
+        code, ran = timed(command.words, Path(directory))
         printed = "".join(file.read_text(errors="replace") for file in sorted(Path(directory).iterdir()))
     if ran.seconds > WAIT_S:
         return f"not within {WAIT_S:.0f} s"
@@ -65,7 +68,9 @@ def run(command: Command) -> RunCost | str:
     return "wrong answer" if code in command.codes else f"failed with {code}"
 
 
-def _timed(words: Words, directory: Path) -> tuple[int, RunCost]:
+def timed(words: Words, directory: Path) -> tuple[int, RunCost]:
+    """Run a command in a directory, into its file `printed`, and return its exit code and cost."""
+    used_s = _children_cpu_s()
     env = {name: value for name, value in os.environ.items() if name != "PYTHONDONTWRITEBYTECODE"}
     env["PYTHONPATH"] = str(ROOT / "src")
     with (directory / "printed").open("wb") as file:
@@ -80,11 +85,16 @@ def _timed(words: Words, directory: Path) -> tuple[int, RunCost]:
                 most = max(most, watched.memory_info().rss)
             with contextlib.suppress(subprocess.TimeoutExpired):
                 process.wait(0.005)
-        ran = RunCost(time.monotonic() - began, most / 1e6)
+        ran = RunCost(time.monotonic() - began, most / 1e6, cpu_s=_children_cpu_s() - used_s)
     finally:
         if process.returncode is None:
             os.killpg(process.pid, signal.SIGKILL)
     return process.wait(), ran
+
+
+def _children_cpu_s() -> float:
+    usage = resource.getrusage(resource.RUSAGE_CHILDREN)
+    return usage.ru_utime + usage.ru_stime
 
 
 def time_interleaved(

@@ -1,0 +1,224 @@
+"""What a user would write with confluent-kafka: `python script.py ADDRESS TASK [TOPIC [FORMAT]]`.
+
+Each task imports only what it needs, because start-up counts.
+"""
+
+import io
+import json
+import re
+import sys
+from collections import Counter
+from functools import cache
+from pathlib import Path
+
+ADDRESS, TASK, TOPIC, FORMAT = [*sys.argv[1:], "", ""][:4]
+CONFIG = {"bootstrap.servers": ADDRESS, "log_level": 0}
+write = sys.stdout.buffer.write
+
+
+def avro_codec():
+    import fastavro
+
+    schema = fastavro.parse_schema(json.loads(Path("order.avsc").read_text()))
+
+    def encode(line):
+        fastavro.schemaless_writer(out := io.BytesIO(), schema, json.loads(line))
+        return out.getvalue()
+
+    return encode, lambda value: fastavro.schemaless_reader(io.BytesIO(value), schema)
+
+
+def registry_codec():
+    """Read Confluent's framing. The schemas come from files, which is kinder to this script than a registry."""
+    import fastavro
+
+    @cache
+    def schema(prefix):
+        return fastavro.parse_schema(json.loads(Path(f"order-{prefix[-1]}.avsc").read_text()))
+
+    return None, lambda value: fastavro.schemaless_reader(io.BytesIO(value[5:]), schema(value[:5]))
+
+
+def protobuf_codec():
+    from google.protobuf import descriptor_pb2, json_format, message_factory
+
+    file = descriptor_pb2.FileDescriptorProto(name="order", syntax="proto3")
+    fields = file.message_type.add(name="Order").field
+    types = {"id": 5, "customer": 9, "status": 9, "amount": 5, "note": 9}
+    for number, (name, kind) in enumerate(types.items(), 1):
+        fields.add(name=name, number=number, type=kind, label=1)
+    order = message_factory.GetMessages([file])["Order"]
+    return (
+        lambda line: json_format.Parse(line, order()).SerializeToString(),
+        lambda value: json_format.MessageToDict(
+            order.FromString(value), always_print_fields_with_no_presence=True
+        ),
+    )
+
+
+CODECS = {"avro": avro_codec, "registry": registry_codec, "proto": protobuf_codec}
+encode, parse = CODECS[FORMAT]() if FORMAT in CODECS else (bytes, json.loads)
+
+
+def as_text(value):
+    return json.dumps(parse(value)).encode() if FORMAT in CODECS else value
+
+
+def records():
+    from confluent_kafka import OFFSET_BEGINNING, Consumer, TopicPartition
+
+    options = {"enable.partition.eof": True, "fetch.queue.backoff.ms": 10, "fetch.wait.max.ms": 10}
+    consumer = Consumer({**CONFIG, **options, "group.id": "none", "enable.auto.commit": False})
+    left = len(consumer.list_topics(TOPIC).topics[TOPIC].partitions)
+    consumer.assign([TopicPartition(TOPIC, index, OFFSET_BEGINNING) for index in range(left)])
+    while left:
+        for record in consumer.consume(5000, 0.02):
+            if record.error():
+                left -= 1
+            else:
+                yield record
+
+
+def send(pairs):
+    from confluent_kafka import Producer
+
+    producer = Producer({**CONFIG, "enable.idempotence": True, "partitioner": "murmur2_random"})
+    for value, key in pairs:
+        while True:
+            try:
+                producer.produce(TOPIC, value, key)
+                break
+            except BufferError:
+                producer.poll(0.05)
+    sys.exit(producer.flush())
+
+
+def produce():
+    send((encode(line[:-1]), None) for line in sys.stdin.buffer)
+
+
+def produce_json():
+    send((record["value"], record["key"]) for record in map(json.loads, sys.stdin.buffer))
+
+
+def digest():
+    """Print a checksum of the values in any order, with their keys and partitions if they have keys."""
+    from zlib import crc32
+
+    print(sum(crc32(one.value(), crc32(one.key(), one.partition()) if one.key() else 0) for one in records()))
+
+
+def tail():
+    for record in records():
+        write(as_text(record.value()) + b"\n")
+
+
+def tail_csv():
+    import csv
+
+    csv.writer(sys.stdout).writerows(
+        (
+            one.topic(),
+            one.partition(),
+            one.offset(),
+            one.timestamp()[1],
+            one.key().decode(),
+            one.value().decode(),
+        )
+        for one in records()
+    )
+
+
+def fields():
+    for record in records():
+        value = json.loads(record.value())
+        write(f"{value['status']}\t{value['amount']}\n".encode())
+
+
+def mask():
+    for record in records():
+        write(json.dumps(json.loads(record.value()) | {"status": "***"}).encode() + b"\n")
+
+
+def where():
+    for record in records():
+        if parse(record.value())["amount"] > 990:
+            write(as_text(record.value()) + b"\n")
+
+
+def count_by():
+    for status, count in Counter(json.loads(record.value())["status"] for record in records()).items():
+        print(status, count)
+
+
+def latest():
+    for value in {record.key(): record.value() for record in records()}.values():
+        write(value + b"\n")
+
+
+@cache
+def admin():
+    from confluent_kafka.admin import AdminClient
+
+    return AdminClient(CONFIG)
+
+
+def results(futures):
+    return {name: future.result() for name, future in futures.items()}
+
+
+def matching_topics():
+    return [name for name in admin().list_topics().topics if re.match(TOPIC, name)]
+
+
+def lag():
+    from confluent_kafka import ConsumerGroupTopicPartitions
+    from confluent_kafka.admin import OffsetSpec
+
+    groups = [group.group_id for group in admin().list_consumer_groups().result().valid]
+    described = admin().describe_consumer_groups(groups)
+    offsets = results(
+        {
+            group: admin().list_consumer_group_offsets([ConsumerGroupTopicPartitions(group)])[group]
+            for group in groups
+        }
+    )
+    wanted = {one: OffsetSpec.latest() for each in offsets.values() for one in each.topic_partitions}
+    ends = {
+        (one.topic, one.partition): end.offset for one, end in results(admin().list_offsets(wanted)).items()
+    }
+    for group, each in offsets.items():
+        total = sum(ends[one.topic, one.partition] - one.offset for one in each.topic_partitions)
+        print(group, described[group].result().state, total)
+
+
+def acls():
+    from confluent_kafka import admin as api
+
+    everything = api.AclBindingFilter(
+        api.ResourceType.ANY, None, api.ResourcePatternType.ANY, None, None, api.AclOperation.ANY,
+        api.AclPermissionType.ANY,
+    )  # fmt: skip
+    for acl in admin().describe_acls(everything).result():
+        print(acl.principal, acl.name, acl.operation.name, acl.permission_type.name)
+
+
+def set_retention():
+    from confluent_kafka.admin import AlterConfigOpType, ConfigEntry, ConfigResource
+
+    entries = [ConfigEntry("retention.ms", FORMAT, incremental_operation=AlterConfigOpType.SET)]
+    resources = [ConfigResource("topic", name, incremental_configs=entries) for name in matching_topics()]
+    results(admin().incremental_alter_configs(resources))
+
+
+def create():
+    from confluent_kafka.admin import NewTopic
+
+    results(admin().create_topics([NewTopic(f"{TOPIC}{number}", 1, 1) for number in range(int(FORMAT))]))
+
+
+def delete():
+    results(admin().delete_topics(matching_topics()))
+
+
+globals()[TASK]()
