@@ -44,15 +44,14 @@ async def list_acls(
         for entry in entries
         if (principal is None or entry.concerns(principal)) and (resource is None or entry.covers(*resource))
     ]
+    table = acl_rows.AclRows(matching, _match_all, "principal", is_reversed=False)
     report = Report(
         rows=matching,
         gaps=(),
         document=acl_document,
         envelope=lambda: {"acls": ROWS},
         csv_columns=_CSV_COLUMNS,
-        text=lambda: screen_table_lines(
-            acl_rows.ACL_COLUMNS, acl_rows.acl_rows(matching, _match_all, "principal")
-        ),
+        text=lambda: screen_table_lines(acl_rows.ACL_COLUMNS, [*map(table.row, range(table.count))]),
     )
     return print_report(report, as_json=as_json, as_csv=as_csv)
 
