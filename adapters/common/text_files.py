@@ -19,7 +19,6 @@ STANDARD_INPUT: Final = "/dev/stdin"
 """The path that the command line passes for `-`."""
 _TYPOGRAPHIC_QUOTES: Final = re.compile(r"[\u2018-\u201f«»]")
 """The quotes that word processors insert."""
-_UTF_16_BOMS: Final = (codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)
 _MAX_FILE_BYTES: Final = 64 << 20
 _ADVICE: Final = "save it as UTF-8"
 _COMMENT_OR_STRING: Final = re.compile(
@@ -101,11 +100,3 @@ def typographic_quote_message(text: str, advice: str = 'replace it with "') -> s
     """Return an error message if the text contains a typographic quote, or else None."""
     match = _TYPOGRAPHIC_QUOTES.search(text)
     return match and f"{match[0]} is a typographic quote; {advice}"
-
-
-def is_utf_16(beginning: bytes) -> bool:
-    """Return whether the first bytes look like UTF-16: a byte-order mark, or a NUL next to most characters."""
-    if beginning.startswith(_UTF_16_BOMS):
-        return True
-    first = beginning[:64]
-    return len(first) > 1 and max(first[::2].count(0), first[1::2].count(0)) * 4 > len(first)

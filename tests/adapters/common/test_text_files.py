@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 
 from ktui.adapters.common.errors import ConfigError
-from ktui.adapters.common.text_files import STANDARD_INPUT, decode_text_file, is_utf_16, read_text
+from ktui.adapters.common.text_files import STANDARD_INPUT, decode_text_file, read_text
 
 LETTERS = 'ab=" {}\tü€😀\n'
 
@@ -38,14 +38,6 @@ def test_an_undecodable_file_is_reported_with_the_cause(data: bytes, message: st
     with pytest.raises(ConfigError) as raised:
         decode_text_file(data, "f")
     assert str(raised.value) == message
-
-
-def test_utf_16_is_detected_from_the_first_bytes() -> None:
-    assert is_utf_16("ab".encode("utf-16"))
-    assert is_utf_16("key:value".encode("utf-16-le"))
-    assert not any(
-        map(is_utf_16, (b"", b"a", b"key:value", "ü€".encode(), b"\xfe\xed\xfe\xed\0\0\0\2rest of a store"))
-    )
 
 
 def test_error_for_an_oversized_file_states_the_size_limit(tmp_path: Path) -> None:
