@@ -7,7 +7,7 @@ from contextlib import contextmanager
 from contextvars import ContextVar
 
 from ktui.adapters.changes.admin import AdminClient
-from ktui.adapters.changes.groups.known_groups import remembering_groups
+from ktui.adapters.changes.known_groups import remembering_groups
 from ktui.adapters.changes.operation import PlanContext
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.polling.scope import Scope

@@ -10,7 +10,7 @@ from functools import partial
 from typing import Final, TypeVar
 
 from ktui.adapters.changes.admin import AdminClient
-from ktui.adapters.changes.groups.known_groups import known_group, remember_groups
+from ktui.adapters.changes.known_groups import known_group, remember_groups
 from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort, optional_timeout_s
 from ktui.adapters.client.client import Send, before_change
 from ktui.adapters.client.connections.codec import ApiKey, supports

@@ -13,7 +13,6 @@ from ktui.adapters.changes.groups.coordinators import (
     reject_hidden_topics,
     require_group,
 )
-from ktui.adapters.changes.groups.known_groups import remembering_groups
 from ktui.adapters.changes.groups.offsets_file import format_offsets_csv, read_offsets
 from ktui.adapters.changes.groups.reset_change import (
     ResetOffsets,
@@ -23,6 +22,7 @@ from ktui.adapters.changes.groups.reset_change import (
 )
 from ktui.adapters.changes.groups.share_groups import restorable_offsets
 from ktui.adapters.changes.guard import GuardName
+from ktui.adapters.changes.known_groups import remembering_groups
 from ktui.adapters.changes.outdated_plans import as_reviewed
 from ktui.adapters.changes.plan import ChangePlan
 from ktui.adapters.changes.registry import OPERATIONS_BY_NAME

@@ -55,7 +55,6 @@ def command(
             topics=" ".join(app_topics(size)),
             topic_options=" ".join(f"--topic {name}" for name in app_topics(size)),
             groups=" ".join(app_groups(size)),
-            address=lab.address,
             registry=lab.registry.url,
         )
         commands = {"ktui": lab.ktui(filled)}
@@ -137,7 +136,7 @@ def replay(lab: Lab, size: Size) -> Row:
 
 
 _REGISTRY: Final = "--schema-registry {registry}"
-_ACL: Final = "--principal User:u1-0 --operation Read --topic app-0001"
+_ACL: Final = "--allow-principal User:u1-0 --operation Read --topic app-0001"
 ROWS: Final[dict[str, Callable[[Lab, Size], Row]]] = {
     "status": command("status", "(?i)brokers", kcat="-L"),
     "doctor": command("doctor", "(?i)broker"),
@@ -147,9 +146,9 @@ ROWS: Final[dict[str, Callable[[Lab, Size], Row]]] = {
     "topic traffic": command("topic traffic {topics} --since 1h --json", _every_topic),
     "topic review": command("topic review", r"\d topics reviewed"),
     "topic producers": command("topic producers app-0001", r"(?i)producer"),
-    "topic diff": command("topic diff --source {address} --target {address}", "(?i)topics"),
+    "topic diff": command("topic diff --source schemas --target masks", "(?i)topics"),
     "topic alter": command("topic alter app-0001 --partitions 5 --dry-run", _WOULD),
-    "topic delete-records": command("topic delete-records app-0001 --all --dry-run", _WOULD),
+    "topic delete-records": command("topic delete-records app-0001 --before now --dry-run", _WOULD),
     "topic create": create_topics,
     "topic delete": delete_topics,
     "partition list": command("partition list", _every_topic, kcat="-L"),
@@ -161,7 +160,7 @@ ROWS: Final[dict[str, Callable[[Lab, Size], Row]]] = {
     "group list --lag --json": command("group list --lag --json", _every_group, script="lag"),
     "group describe": command("group describe wide", _every_topic),
     "group describe, all": command("group describe {groups}", _every_group, script="lag"),
-    "group history": command("group history g-0001", "g-0001"),
+    "group history": command("group history g-0001", "(?i)lag"),
     "group why": command("group why g-0001", "g-0001"),
     "group reset --export, all": command(
         "group reset {groups} --to-earliest --export",
@@ -184,8 +183,8 @@ ROWS: Final[dict[str, Callable[[Lab, Size], Row]]] = {
     "quota set": command("quota set --user someone --producer-rate 1M --dry-run", _WOULD),
     "broker list": command("broker list", r"127\.0\.0\.1", kcat="-L"),
     "broker describe": command("broker describe 2", r"127\.0\.0\.1"),
-    "broker log-level": command("broker log-level 2", "INFO"),
-    "broker safe-to-stop": command("broker safe-to-stop 3 --accept-outage '*'", "(?i)safe"),
+    "broker log-level": command("broker log-level 2", "root"),
+    "broker safe-to-stop": command("broker safe-to-stop 3 --accept-outage '*'", "broker 3: yes"),
     "broker why": command("broker why 2", "(?i)broker"),
     "quorum describe": command("quorum describe", "(?i)leader"),
     "upgrade check": command("upgrade check", r"4\.\d"),

@@ -3,7 +3,7 @@
 import pytest
 
 from ktui.adapters.changes.groups.coordinators import fetch_group_or_new, listed_group, require_group
-from ktui.adapters.changes.groups.known_groups import remembering_groups
+from ktui.adapters.changes.known_groups import remembering_groups
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.common.errors import RequestError
 from tests.adapters.changes.fake_admin import FakeAdmin
