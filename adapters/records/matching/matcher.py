@@ -73,11 +73,9 @@ class DisplayMatcher:
     ) -> None:
         """Create the matcher. With `is_exhaustive`, a key search detects the format of every key."""
         key_format = _key_format(wanted, formats.key, detects=detects_keys)
-        self._topic, self._commands, self._decoder = (
-            topic,
-            commands,
-            decoder or Decoder(formats=AUTO_FORMATS),
-        )
+        self._topic = topic
+        self._commands = commands
+        self._decoder = decoder or Decoder(formats=AUTO_FORMATS)
         reader = partial(PartReader, topic, decoder=decoder, report=report)
         self._keys = reader(RecordPart.KEY, key_format, commands)
         self._values = reader(RecordPart.VALUE, formats.value, commands)
