@@ -20,8 +20,8 @@ from ktui.adapters.cluster.model import (
 )
 from ktui.adapters.common.errors import FailureKind
 from ktui.adapters.common.formats import and_more
+from ktui.adapters.common.name_selection import select_topic_names
 from ktui.adapters.common.steps import Steps, StepTimer, run_steps, step_chunks
-from ktui.adapters.common.topic_patterns import matches
 from ktui.adapters.placement.preconditions import polled_brokers
 from ktui.adapters.review.blocking import BlockingTransactions
 from ktui.adapters.review.compaction import find_compaction_problems
@@ -115,13 +115,12 @@ class TopicReviewer:
             cluster.now_ms, self._idle_ms, len(topics), findings, unknown, faults, end_offsets, gaps
         )
 
-    def _is_selected(self, name: str) -> bool:
-        return not self._patterns or any(matches(pattern, name) for pattern in self._patterns)
-
     def _select_topics(self) -> Steps[None]:
         pace = StepTimer()
+        names = (topic.name for topic in self._snapshot.topics)
+        selected = set(select_topic_names(self._patterns, names).names) if self._patterns else None
         for topic in self._snapshot.topics:
-            if not topic.is_deleting and self._is_selected(topic.name):
+            if not topic.is_deleting and (selected is None or topic.name in selected):
                 error = None if topic.partition_count else "its partitions have not been loaded"
                 self._topics[topic.name] = TopicFacts(topic, is_managed(topic), error)
             if pace.is_over():

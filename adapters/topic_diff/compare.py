@@ -12,7 +12,7 @@ from ktui.adapters.cluster.mirror_topics import internal_topics
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.common.concurrency import gather_pair
 from ktui.adapters.common.errors import AdapterError
-from ktui.adapters.common.topic_patterns import matches
+from ktui.adapters.common.name_selection import select_topic_names
 from ktui.adapters.topic_diff.side import Configs, Side
 from ktui.adapters.topic_diff.unchecked import Unchecked
 
@@ -57,7 +57,7 @@ def select_topics(source: Side, target: Side, patterns: Sequence[str]) -> list[s
     """
     names = {topic.name for side in (source, target) for topic in side.topics if not topic.belongs_to_kafka}
     if patterns:
-        return sorted(name for name in names if any(matches(one, name) for one in patterns))
+        return sorted(select_topic_names(patterns, names).names)
     return sorted(names.difference(internal_topics(source.topics), internal_topics(target.topics)))
 
 

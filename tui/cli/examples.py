@@ -8,7 +8,8 @@ from typing import Final
 EXAMPLES: Final[Mapping[str, tuple[str, ...]]] = {
     "": (
         "ktui -b broker1:9092",
-        "ktui group list --lag -p prod",
+        "ktui group list 'billing-*' --lag -p prod",
+        "ktui topic list 'finance.*' --sort size -p prod",
         "ktui topic list --under-replicated-partitions -p prod",
         "ktui tail orders --key c42 --from -1h -p prod",
     ),
@@ -122,6 +123,7 @@ EXAMPLES: Final[Mapping[str, tuple[str, ...]]] = {
     "partition list": (
         "ktui partition list orders -p prod",
         "ktui partition list --state under-replicated --broker 2 -p prod",
+        "ktui partition list --broker 2 --sort size -p prod",
         "ktui partition list --leader 2 --csv -p prod",
     ),
     "partition elect": (

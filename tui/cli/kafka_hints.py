@@ -65,7 +65,9 @@ HINTS: Final[Mapping[str, Mapping[str, str]]] = {
     "topic list": {
         "--topic": "Use 'ktui topic describe TOPIC'.",
         **dict.fromkeys(("--partitions", "--broker-id", "--leader"), "Use 'ktui partition list'."),
-        **dict.fromkeys(("--filter", "--regex", "--search", "--pattern"), "Pipe the list to grep."),
+        **dict.fromkeys(
+            ("--filter", "--regex", "--search", "--pattern"), "Use a pattern, e.g. ktui topic list 'orders*'."
+        ),
         "--topics-with-overrides": "Use 'ktui config get --topic TOPIC' to see a topic's overrides.",
     },
     "partition list": {

@@ -13,6 +13,8 @@ import click
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.common.errors import RequestError
+from ktui.adapters.common.name_selection import unmatched_message
+from ktui.adapters.common.topic_patterns import is_pattern
 from ktui.tui.cli.context_keys import TARGET
 from ktui.tui.cli.suggestions import did_you_mean, similar_names
 from ktui.tui.text.sanitise import safe
@@ -32,8 +34,10 @@ _PLACEHOLDERS: Final[dict[int, str]] = {
 def missing_messages(noun: str, missing: Collection[str], existing: Collection[str]) -> Iterator[str]:
     """Yield an error for each missing topic or group, with suggestions from the names that were already read."""
     for index, name in enumerate(missing):
-        suggestion = did_you_mean(similar_names(name, existing)) if index < MAX_TYPED else ""
-        yield f"{noun} {safe(name)} does not exist, or you are not authorized to describe it. {suggestion}".rstrip()
+        suggestion = (
+            did_you_mean(similar_names(name, existing)) if index < MAX_TYPED and not is_pattern(name) else ""
+        )
+        yield f"{unmatched_message(noun, safe(name))}. {suggestion}".rstrip()
 
 
 async def suggestion_for(error: RequestError) -> str:

@@ -21,11 +21,13 @@ def table_lines(
     tones: Sequence[Tone] = (),
     is_coloured: bool = False,
     essential: Sequence[str] = (),
+    optional: Sequence[str] = (),
     indent: str = "",
 ) -> Iterator[str]:
     """Yield the header and the rows of an aligned text table, fitted to standard output if that is a terminal.
 
     `right` lists the titles of the right-aligned columns, and `essential` those that stay even if they are empty.
+    A narrow terminal omits the `optional` ones, in that order, before a row takes two lines.
     `tones` gives the colour of each row's last cell.
     """
     if (width := output_width()) is None:
@@ -38,7 +40,7 @@ def table_lines(
         Column(title, each, title in right, title in essential)
         for title, each in zip(titles, cells, strict=True)
     ]
-    yield from fitted_lines(columns, width, indent, is_coloured=is_coloured)
+    yield from fitted_lines(columns, width, indent, is_coloured=is_coloured, optional=optional)
 
 
 def _aligned_lines(

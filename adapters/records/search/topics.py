@@ -6,7 +6,8 @@ from collections.abc import Iterable
 from typing import Final
 
 from ktui.adapters.common.errors import ConfigError
-from ktui.adapters.common.topic_patterns import is_pattern, matches
+from ktui.adapters.common.name_selection import select_names, split_topic_lists, unmatched_message
+from ktui.adapters.common.topic_patterns import is_pattern
 
 MAX_SEARCH_TOPICS: Final = 500
 MAX_FOLLOWED_TOPICS: Final = 50
@@ -20,27 +21,17 @@ def is_multi_topic(text: str) -> bool:
 
 def split_topic_list(text: str) -> list[str]:
     """Split a comma-separated list into unique, non-empty topic names and patterns."""
-    return list(dict.fromkeys(word for part in text.split(",") if (word := part.strip())))
+    return split_topic_lists([text]) if text.replace(",", "").strip() else []
 
 
 def match_topics(text: str, known: Iterable[str]) -> list[str]:
     """Return the known topics that match a list of names and patterns, in the order of that list.
 
-    A pattern skips topics that start with `_` unless it does too, as a shell skips dotfiles. Raises ConfigError
-    if an entry matches nothing or if too many topics match.
+    Raises ConfigError if an entry matches nothing or if too many topics match.
     """
-    names = sorted(known)
-    found: dict[str, None] = {}
-    for entry in split_topic_list(text):
-        matching = [name for name in names if _matches_topic(entry, name)]
-        if not matching:
-            message = (
-                f"No topic matches {entry}, or you are not authorized to describe the matching topics"
-                if is_pattern(entry)
-                else f"Topic {entry} does not exist, or you are not authorized to describe it"
-            )
-            raise NoMatchingTopicsError(message)
-        found |= dict.fromkeys(matching)
+    found, unmatched = select_names(split_topic_list(text), known)
+    if unmatched:
+        raise NoMatchingTopicsError(unmatched_message("Topic", unmatched[0]))
     if not found:
         raise ConfigError("no topic specified")
     if len(found) > MAX_SEARCH_TOPICS:
@@ -48,7 +39,7 @@ def match_topics(text: str, known: Iterable[str]) -> list[str]:
             f"{text} matches {len(found):,} topics, but ktui can search at most {MAX_SEARCH_TOPICS}. Use a narrower "
             "pattern, such as order*."
         )
-    return list(found)
+    return found
 
 
 class NoMatchingTopicsError(ConfigError):
@@ -56,10 +47,3 @@ class NoMatchingTopicsError(ConfigError):
 
     Without this error, a typo would look like a topic that a record never reached.
     """
-
-
-def _matches_topic(pattern: str, name: str) -> bool:
-    """Return whether a name or pattern matches a topic. Only patterns that start with `_` match topics that do."""
-    if not is_pattern(pattern):
-        return pattern == name
-    return matches(pattern, name) and (pattern.startswith("_") or not name.startswith("_"))

@@ -95,7 +95,6 @@ POINTED = """
     topic orders -> 'ktui topic describe orders'
     partitions orders -> 'ktui partition list orders'
     topic describe -> 'ktui topic list'
-    topic list orders -> 'ktui topic describe TOPIC'
     topic list --under-replicated -> '--under-replicated-partitions'
     topic list -X a=b -> -c FILE
     topic list -o yaml -> --json or --csv

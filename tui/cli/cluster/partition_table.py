@@ -17,6 +17,7 @@ from ktui.tui.text.partition_states import STATE_TEXTS
 from ktui.tui.text.sanitise import safe
 
 PartitionRow = tuple[Topic, Partition, State]
+_STATE_RANKS: Final = {state: rank for rank, state in enumerate(State)}
 
 PARTITION_COLUMNS: Final[Sequence[Column[PartitionRow]]] = (
     Column("TOPIC", "topic", lambda row: safe(row[0].name)),
@@ -25,7 +26,7 @@ PARTITION_COLUMNS: Final[Sequence[Column[PartitionRow]]] = (
     Column("REPLICAS", "replicas", lambda row: format_broker_ids(row[1].replicas)),
     Column("ISR", "isr", lambda row: format_broker_ids(row[1].isr), is_essential=True),
     Column("MIN ISR", "min_isr", lambda row: number(row[0].settings.min_isr), is_right=True),
-    Column("STATE", "state", lambda row: STATE_TEXTS[row[2]]),
+    Column("STATE", "state", lambda row: STATE_TEXTS[row[2]], sort_key=lambda row: state_rank(row[2])),
 )
 
 
@@ -39,6 +40,11 @@ def partition_table(
 ) -> Iterator[str]:
     """Return the lines of a table with one row per partition."""
     return column_lines(PARTITION_COLUMNS, partition_rows(problems, stalls), is_coloured=is_coloured)
+
+
+def state_rank(state: State) -> int:
+    """Return a sort key that puts the worst state first."""
+    return _STATE_RANKS[state]
 
 
 def format_leader(row: Partition) -> str:

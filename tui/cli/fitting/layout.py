@@ -51,12 +51,20 @@ class Column:
         """Return the width that holds three quarters of the cells."""
         return max(printed_width(self.title), self._widths[len(self._widths) * 3 // 4])
 
+    def widest_within(self, limit: int) -> int | None:
+        """Return the width that holds all cells up to `limit`, or None if every cell is wider."""
+        fitting = [width for width in self._widths if width <= limit]
+        return max(printed_width(self.title), fitting[-1]) if fitting else None
+
 
 class Layout:
     """The columns of a table, divided between the grid and the places around it."""
 
-    def __init__(self, columns: Sequence[Column], width: int) -> None:
+    def __init__(self, columns: Sequence[Column], width: int, optional: Sequence[str] = ()) -> None:
         self._columns, self._width = columns, width
+        self._optional = optional
+        self.omitted: list[Column] = []
+        """The optional columns that made room for the names, which a footnote lists."""
         self.grid = [*columns]
         self.unknown: list[Column] = []
         """The columns without any known value, which a footnote names."""
@@ -70,6 +78,7 @@ class Layout:
         for step in (
             self._shorten_titles,
             self._show_repeats_once,
+            self._omit_optional_columns,
             self._move_long_text,
             self._move_last_columns,
         ):
@@ -122,6 +131,20 @@ class Layout:
         for column in self.grid:
             column.title = _SHORT_TITLES.get(column.title, column.title)
             column.width = column.full_width
+
+    def _omit_optional_columns(self) -> None:
+        """Keep each row on one line. A name that would not fit without these columns either costs none of them."""
+        optional = [column for name in self._optional for column in self.grid if column.name == name]
+        if not optional:
+            return
+        first = self.grid[0]
+        room = first.width - self._excess + sum(column.width + len(GAP) for column in optional)
+        if (widest := first.widest_within(room)) is None:
+            return
+        first.width = widest
+        for column in optional:
+            if self._excess > 0:
+                self._move(column, self.omitted)
 
     def _move_long_text(self) -> None:
         """Let unusually long cells overflow, and then move whole columns, starting from the right."""

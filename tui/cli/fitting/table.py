@@ -19,9 +19,11 @@ _MAX_NAME_SPACES: Final = 2
 _MIN_SENTENCE_WIDTH: Final = 24
 
 
-def fitted_lines(columns: Sequence[Column], width: int, indent: str, *, is_coloured: bool) -> Iterator[str]:
+def fitted_lines(
+    columns: Sequence[Column], width: int, indent: str, *, is_coloured: bool, optional: Sequence[str] = ()
+) -> Iterator[str]:
     """Yield the lines of a table. Only a single word, value or command that is wider than `width` exceeds it."""
-    layout = Layout(columns, width - len(indent))
+    layout = Layout(columns, width - len(indent), optional)
     if layout.shared:
         caption = GAP.join(f"{_label(column)} {column.cells[0]}" for column in layout.shared)
         yield from wrap(f"{indent}All rows:{GAP}{caption}", width)
@@ -38,6 +40,15 @@ def fitted_lines(columns: Sequence[Column], width: int, indent: str, *, is_colou
                 yield from _detail_lines(column, cell, width, indent)
     if layout.unknown:
         yield from wrap(f"{indent}Unknown: {', '.join(map(_label, layout.unknown))}", width)
+    if layout.omitted:
+        yield from wrap(
+            indent + omission_note([each.name for each in columns if each in layout.omitted]), width
+        )
+
+
+def omission_note(titles: Sequence[str]) -> str:
+    """Return the footnote that names the columns for which the terminal is too narrow."""
+    return f"No room for {', '.join(titles)}. Use --csv to see all."
 
 
 def fitted_row(cells: Sequence[str], widths: Sequence[int], width: int) -> list[str]:

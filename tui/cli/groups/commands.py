@@ -20,6 +20,7 @@ def group() -> None:
 
 
 @group.command("list")
+@click.argument("patterns", metavar="[PATTERN]...", nargs=-1)
 @click.option(
     "--lag",
     "with_lag",
@@ -30,15 +31,18 @@ def group() -> None:
 @csv_option
 @allow_incomplete_option
 @connection_options
-def list_groups(target: ConnectionConfig, *, with_lag: bool, as_json: bool, as_csv: bool) -> None:
+def list_groups(
+    target: ConnectionConfig, patterns: tuple[str, ...], *, with_lag: bool, as_json: bool, as_csv: bool
+) -> None:
     """List consumer groups with their type, state and coordinator.
 
-    Only groups that you are authorized to describe are listed.
+    A PATTERN selects groups by name, and can contain the wildcards * and ?. Only groups that you are authorized to
+    describe are listed.
     """
     from ktui.tui.cli.groups.listing import list_groups
 
     require_address(target)
-    run_command(lambda: list_groups(target, with_lag=with_lag, as_json=as_json, as_csv=as_csv))
+    run_command(lambda: list_groups(target, patterns, with_lag=with_lag, as_json=as_json, as_csv=as_csv))
 
 
 @group.command("describe")

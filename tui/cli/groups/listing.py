@@ -10,6 +10,7 @@ from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.model import ClusterSnapshot, ReadFailure
 from ktui.adapters.common.errors import NoResponseError
 from ktui.adapters.common.formats import counted
+from ktui.adapters.common.name_selection import select_names
 from ktui.adapters.groups.listing import GroupLister
 from ktui.adapters.groups.model import GroupDetail, GroupListing
 from ktui.adapters.groups.prefetch import GroupPrefetch
@@ -23,6 +24,7 @@ from ktui.tui.cli.groups.opening import open_for_groups
 from ktui.tui.cli.reports.printer import print_report
 from ktui.tui.cli.reports.report import ROWS, Report
 from ktui.tui.cli.saved_names import save_names
+from ktui.tui.cli.selection import report_unmatched, unmatched_errors
 from ktui.tui.text.internal_topics import no_groups_reason
 
 _CSV_COLUMNS: Final = ("name", "type", "protocol", "coordinator", "state")
@@ -30,39 +32,57 @@ _CSV_LAG_COLUMNS: Final = ("members", "lag", "behind_s", "status")
 
 
 async def list_groups(
-    target: ConnectionConfig, *, with_lag: bool, as_json: bool, as_csv: bool = False
+    target: ConnectionConfig,
+    patterns: Sequence[str] = (),
+    *,
+    with_lag: bool,
+    as_json: bool,
+    as_csv: bool = False,
 ) -> int:
-    """Fetch and print all consumer groups, optionally with their lag."""
+    """Fetch and print the groups that match the patterns, or all groups, optionally with their lag."""
     scope = ALL_TOPICS if with_lag else COORDINATORS
     async with open_for_groups(target, scope) as (cluster, snapshot, prefetch):
         if with_lag:
             groups, details, lister = await _fetch_groups_with_lag(
-                cluster.pool, require_topics(snapshot), prefetch, target.timeout_s
+                cluster.pool, require_topics(snapshot), prefetch, target.timeout_s, patterns
             )
         else:
             lister = GroupLister(cluster.pool, snapshot, timeout_s=target.timeout_s, prefetch=prefetch)
             groups, details = await _fetch_groups(lister), None
         reason = None if groups else no_groups_reason(await cluster.with_internal_topics(snapshot))
     save_names(target, "groups", (group.name for group in groups))
+    rows, unmatched = _select_groups(groups, patterns)
     notes = [*_lost_record_notes(details or {})]
     if not groups and reason is None:
         notes.append(
             "No consumer groups found. Groups that you are not authorized to describe are not listed."
         )
     report = Report(
-        rows=groups,
+        rows=rows,
         gaps=lister.gaps,
         document=lambda group: list_row_document(group, None if details is None else details.get(group.name)),
         envelope=lambda: {"groups": ROWS, "faults": fault_documents(lister.faults)},
         csv_columns=(*_CSV_COLUMNS, *(_CSV_LAG_COLUMNS if with_lag else ())),
         columns=list_columns(details),
+        if_empty="" if patterns else None,
         faults=lister.faults,
         notes=notes,
     )
     code = print_report(report, as_json=as_json, as_csv=as_csv)
     if reason is not None:
         print_error(f"No consumer groups found. {reason}")
-    return code
+    return report_unmatched(unmatched_errors("Group", unmatched, [group.name for group in groups]), code)
+
+
+def _select_groups(
+    groups: list[GroupListing], patterns: Sequence[str]
+) -> tuple[list[GroupListing], list[str]]:
+    """Return the groups that match the patterns, or all groups, and the patterns that match nothing."""
+    if not patterns:
+        return groups, []
+    selected = select_names(patterns, (group.name for group in groups))
+    names = set(selected.names)
+    return [group for group in groups if group.name in names], selected.unmatched
 
 
 def _lost_record_notes(details: Mapping[str, GroupDetail]) -> Iterator[str]:
@@ -80,18 +100,24 @@ async def _fetch_groups(lister: GroupLister) -> list[GroupListing]:
 
 
 async def _fetch_groups_with_lag(
-    pool: LinkPool, snapshot: ClusterSnapshot, prefetch: GroupPrefetch, timeout_s: float
+    pool: LinkPool,
+    snapshot: ClusterSnapshot,
+    prefetch: GroupPrefetch,
+    timeout_s: float,
+    patterns: Sequence[str],
 ) -> tuple[list[GroupListing], Mapping[str, GroupDetail], GroupLister]:
-    """Return all groups, their details including lag, and the reader with its failures."""
+    """Return all groups, the details and lag of those that match, and the reader with its failures."""
     from ktui.adapters.client.client import KafkaClient
     from ktui.adapters.groups.oneshot import GroupReader
     from ktui.adapters.mirror.checkpoints import mark_standby_groups
 
     reader = GroupReader(pool, snapshot, timeout_s=timeout_s, prefetch=prefetch)
     groups = await _fetch_groups(reader)
-    client, names = KafkaClient(pool, timeout_s=timeout_s), [group.name for group in groups]
+    selected, _ = _select_groups(groups, patterns)
+    client = KafkaClient(pool, timeout_s=timeout_s)
+    names = [group.name for group in selected]
     details = await mark_standby_groups(
-        client, snapshot.topics, names, await reader.details_patiently(groups)
+        client, snapshot.topics, names, await reader.details_patiently(selected)
     )
     return groups, details, reader
 

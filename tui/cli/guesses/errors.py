@@ -18,8 +18,6 @@ from ktui.tui.cli.suggestions import GUARD_OPTIONS
 _ADDRESS: Final = re.compile(r"localhost|[\d.]{7,15}|\S{1,255}:\d{3,5}")
 _OPTION_SIMILARITY: Final = 0.7
 _ARGUMENT_HINTS: Final = {
-    "topic list": "To show one topic, use 'ktui topic describe TOPIC'. To match names, pipe the list to grep.",
-    "group list": "To show one group, use 'ktui group describe GROUP'.",
     "broker list": "To show one broker, use 'ktui broker describe ID'.",
     "acl list": "Filter with --principal, --topic or --group.",
     "user list": "It lists all users.",

@@ -78,6 +78,7 @@ _HINTS: Final = (
     (("--limit", "-L", "--max"), "--csv", "Pipe the list to head."),
     (("--verbose", "--debug"), "--log-level", "Use --log-level debug, which writes to the log file."),
     (("--watch", "--follow"), "--profile", "For live updates, use 'ktui' or 'ktui events'."),
+    (("--sort-by", "--order-by", "--reverse"), "--sort", "Use --sort COLUMN, and add :asc or :desc for the direction."),
     (("--no-headers", "--quiet", "-q", "--jq", "--sort", "--sort-by"), "--json", "Use --json, and pipe it to jq."),
 )  # fmt: skip
 """Flags, an option that the command must have, and the hint."""

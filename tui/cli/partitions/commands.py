@@ -14,6 +14,7 @@ from ktui.tui.cli.help_pages import CommandGroup
 from ktui.tui.cli.options import connection_options, dry_run_option, require_address
 from ktui.tui.cli.repeated_options import StrictCommand
 from ktui.tui.cli.reports.gaps import allow_incomplete_option
+from ktui.tui.cli.reports.sort_option import sort_option
 
 _STATES: Final = (
     "offline", "under-min-isr", "stalled", "not-responding", "at-min-isr", "under-replicated", "reassigning",
@@ -67,11 +68,20 @@ def partition() -> None:
     help=f"List the partitions in this state (repeatable): {', '.join(_STATES)}. under-replicated and reassigning "
     "include partitions that are also in a worse state.",
 )
+@click.option(
+    "--sizes",
+    "with_sizes",
+    is_flag=True,
+    help="Show the size of each leader's replica or, with one --broker, of that broker's. --sort size implies this.",
+)
+@sort_option
 @click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")
 @csv_option
 @allow_incomplete_option
 @connection_options
-def _list_partitions(target: ConnectionConfig, *, as_json: bool, as_csv: bool, **given: Any) -> None:
+def _list_partitions(
+    target: ConnectionConfig, *, with_sizes: bool, sort: str | None, as_json: bool, as_csv: bool, **given: Any
+) -> None:
     """List partitions with their leaders, replicas and ISR.
 
     A TOPIC can contain the wildcards * and ?. A partition must match all of the filters. For offsets, use 'ktui topic
@@ -82,7 +92,11 @@ def _list_partitions(target: ConnectionConfig, *, as_json: bool, as_csv: bool, *
     require_address(target)
     sets = (frozenset(given[name]) for name in ("brokers", "leaders", "states"))
     wanted = PartitionFilter((*given["names"], *given["topics"]), *sets)
-    run_command(lambda: list_partitions(target, wanted, as_json=as_json, as_csv=as_csv))
+    run_command(
+        lambda: list_partitions(
+            target, wanted, with_sizes=with_sizes, sort=sort, as_json=as_json, as_csv=as_csv
+        )
+    )
 
 
 def _confirm_option() -> click.Option:

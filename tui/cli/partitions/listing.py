@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
+from dataclasses import replace
+from functools import partial
 from typing import Final, NamedTuple
 
 from ktui.adapters.client.connections.blocking.policy import Role
@@ -13,7 +15,6 @@ from ktui.adapters.cluster.partitions import Column, column
 from ktui.adapters.cluster.problems.stalls import Stalls
 from ktui.adapters.cluster.replica_sets import lookup_replicas
 from ktui.adapters.cluster.topics import Topic
-from ktui.adapters.common.topic_patterns import is_pattern, matches
 from ktui.adapters.live.oneshot import open_cluster
 from ktui.adapters.polling.scope import WHOLE_CLUSTER
 from ktui.tui.cli.cluster.partition_table import (
@@ -22,17 +23,22 @@ from ktui.tui.cli.cluster.partition_table import (
     format_broker_ids,
 )
 from ktui.tui.cli.cluster.status_json import Json
-from ktui.tui.cli.exits import ExitCode, print_error
 from ktui.tui.cli.reports.printer import print_report
 from ktui.tui.cli.reports.report import ROWS, Report
+from ktui.tui.cli.reports.report import Column as ReportColumn
 from ktui.tui.cli.saved_names import save_topics
+from ktui.tui.cli.selection import report_unmatched, select_topics
 from ktui.tui.cli.topics.json import list_envelope
 from ktui.tui.cli.topics.snapshot import frozen_notes, read_snapshot, state_gaps
+from ktui.tui.text.formats import size
 from ktui.tui.text.sanitise import safe
 
 _CSV_COLUMNS: Final = (
     "topic", "partition", "leader", "leader_epoch", "replicas", "isr", "offline_replicas", "min_isr", "state",
 )  # fmt: skip
+_SIZE_FIELD: Final = "size_bytes"
+_SIZE_WIDTH: Final = len("1023Mi")
+_DROP_ORDER: Final = {"min_isr": 1, "replicas": 2, "isr": 3, "leader": 4}
 
 
 class PartitionFilter(NamedTuple):
@@ -46,45 +52,69 @@ class PartitionFilter(NamedTuple):
 
 
 async def list_partitions(
-    target: ConnectionConfig, wanted: PartitionFilter, *, as_json: bool = False, as_csv: bool = False
+    target: ConnectionConfig,
+    wanted: PartitionFilter,
+    *,
+    with_sizes: bool = False,
+    sort: str | None = None,
+    as_json: bool = False,
+    as_csv: bool = False,
 ) -> int:
-    """Print the partitions that match, by topic and index, and return the exit code."""
+    """Print the partitions that match, by topic and index unless `sort` names a column, and return the exit code."""
+    order = None
+    if sort is not None:
+        from ktui.tui.cli.reports import sorting
+
+        order = sorting.parse_sort_order(sort, _columns(lambda row: None))
+        with_sizes |= order.field == _SIZE_FIELD
     async with open_cluster(
-        target, with_settings=True, counts_hidden=True, scope=WHOLE_CLUSTER, role=Role.STATUS
+        target,
+        with_log_dirs=with_sizes,
+        with_settings=True,
+        counts_hidden=True,
+        scope=WHOLE_CLUSTER,
+        role=Role.STATUS,
     ) as cluster:
         snapshot = await read_snapshot(cluster)
     save_topics(target, snapshot)
-    topics = _select_topics(snapshot, wanted.topics)
+    topics, errors = select_topics(snapshot, wanted.topics)
+    size_of = partial(_replica_size, snapshot, wanted.brokers) if with_sizes else None
+    columns = _columns(size_of)
     report = Report(
         rows=_select_rows(snapshot, topics, wanted),
         gaps=state_gaps(snapshot) if wanted.states else (),
-        document=_document,
+        document=_document if size_of is None else lambda row: _document(row) | {_SIZE_FIELD: size_of(row)},
         envelope=lambda: list_envelope(snapshot, topics=None) | {"partitions": ROWS},
-        csv_columns=_CSV_COLUMNS,
-        columns=PARTITION_COLUMNS,
-        widths=lambda: _widths(topics),
+        csv_columns=(*_CSV_COLUMNS, _SIZE_FIELD) if with_sizes else _CSV_COLUMNS,
+        columns=columns,
+        widths=lambda: _widths(topics, columns),
         if_empty="No partitions match." if snapshot.topics else "No topics found.",
         faults=snapshot.faults,
         notes=frozen_notes(snapshot),
     )
+    if order is not None:
+        report = sorting.sorted_report(report, order)
     code = print_report(report, as_json=as_json, as_csv=as_csv)
-    errors = [*_missing_name_errors(snapshot, topics, wanted)]
-    for message in errors:
-        print_error(message)
-    return code or (ExitCode.REFUSED if errors else ExitCode.DONE)
+    return report_unmatched([*errors, *_missing_broker_errors(snapshot, wanted)], code)
 
 
-def _selects(word: str, topic: Topic) -> bool:
-    """Return whether the word is the topic's exact name, or a pattern that matches it."""
-    return matches(word, topic.name) if is_pattern(word) else word == topic.name
+def _columns(size_of: Callable[[PartitionRow], int | None] | None) -> list[ReportColumn[PartitionRow]]:
+    """Return the columns of the table, with the size before the state if `size_of` is given."""
+    *columns, state = (replace(each, drop_order=_DROP_ORDER.get(each.field)) for each in PARTITION_COLUMNS)
+    if size_of is not None:
+        columns.append(
+            ReportColumn(
+                "SIZE", _SIZE_FIELD, lambda row: size(size_of(row)), is_right=True, is_greatest_first=True
+            )
+        )
+    return [*columns, state]
 
 
-def _select_topics(snapshot: ClusterSnapshot, patterns: Collection[str]) -> list[Topic]:
-    return [
-        topic
-        for topic in snapshot.topics
-        if not patterns or any(_selects(pattern, topic) for pattern in patterns)
-    ]
+def _replica_size(snapshot: ClusterSnapshot, brokers: Collection[int], listed: PartitionRow) -> int | None:
+    """Return the size of the leader's replica or, if the list is for one broker, of that broker's."""
+    topic, row, _ = listed
+    broker = next(iter(brokers)) if len(brokers) == 1 else row.leader
+    return snapshot.sizes.of_replica(broker, topic.name, row.index)
 
 
 def _select_rows(
@@ -101,14 +131,8 @@ def _select_rows(
                 yield topic, row, partition_state(topic, row, stalls)
 
 
-def _missing_name_errors(
-    snapshot: ClusterSnapshot, topics: Sequence[Topic], wanted: PartitionFilter
-) -> Iterator[str]:
-    """Yield an error for each topic or broker that does not exist, so that a typo does not look like no partitions."""
-    if missing := [each for each in wanted.topics if not any(_selects(each, one) for one in topics)]:
-        from ktui.tui.cli.missing_names import missing_messages
-
-        yield from missing_messages("Topic", missing, [topic.name for topic in snapshot.topics])
+def _missing_broker_errors(snapshot: ClusterSnapshot, wanted: PartitionFilter) -> Iterator[str]:
+    """Yield an error for each broker that does not exist, so that a typo does not look like no partitions."""
     for broker in sorted(wanted.brokers | wanted.leaders):
         if snapshot.broker(broker) is None:
             yield f"Broker {broker} is not registered, and has no replicas."
@@ -129,9 +153,10 @@ def _document(listed: PartitionRow) -> Json:
     }
 
 
-def _widths(topics: Sequence[Topic]) -> list[int]:
+def _widths(topics: Sequence[Topic], columns: Sequence[ReportColumn[PartitionRow]]) -> list[int]:
     """Return the widths of the columns without unpacking the partitions. The titles are wider than the numbers."""
     sets = {each for topic in topics for each in column(topic.table, Column.REPLICAS)}
     replicas = max(len(format_broker_ids(lookup_replicas(each))) for each in sets)
     known = {"TOPIC": max(len(safe(topic.name)) for topic in topics), "REPLICAS": replicas, "ISR": replicas}
-    return [max(len(each.title), known.get(each.title, 0)) for each in PARTITION_COLUMNS]
+    known["SIZE"] = _SIZE_WIDTH
+    return [max(len(each.title), known.get(each.title, 0)) for each in columns]

@@ -12,6 +12,8 @@ from ktui.tui.cli.colour import colourise, supports_colour
 from ktui.tui.cli.csv_output import print_csv
 from ktui.tui.cli.exits import ExitCode, print_error
 from ktui.tui.cli.fitting.layout import GAP
+from ktui.tui.cli.fitting.table import omission_note
+from ktui.tui.cli.fitting.width import output_width
 from ktui.tui.cli.printing import print_lines
 from ktui.tui.cli.reports.gaps import report_gaps
 from ktui.tui.cli.reports.report import ROWS, Column, R, Report
@@ -52,6 +54,14 @@ def column_lines(columns: Sequence[Column[R]], rows: Iterable[R], *, is_coloured
         tones=[Tone.NORMAL if isinstance(row[-1], str) else row[-1].tone for row in cells],
         is_coloured=is_coloured,
         essential=[column.title for column in columns if column.is_essential],
+        optional=[column.title for column in _optional(columns)],
+    )
+
+
+def _optional(columns: Sequence[Column[R]]) -> list[Column[R]]:
+    """Return the columns that a narrow terminal may omit, in the order in which it does."""
+    return sorted(
+        (each for each in columns if each.drop_order is not None), key=lambda each: each.drop_order or 0
     )
 
 
@@ -72,18 +82,23 @@ def _print_text(report: Report[R]) -> None:
 
 def _streamed_lines(columns: Sequence[Column[R]], rows: Iterable[R], widths: Sequence[int]) -> Iterator[str]:
     """Yield a table with fixed column widths. Only its last column may be coloured."""
-    *padded, last = columns
+    kept = dict(zip(columns, widths, strict=True))
+    room = output_width()
+    for column in _optional(columns):
+        if room is not None and sum(kept.values()) + len(GAP) * (len(kept) - 1) > room:
+            del kept[column]
+    *padded, last = kept
     fields = (
         f"{{:{'>' if column.is_right else '<'}{width}}}"
-        for column, width in zip(padded, widths, strict=False)
+        for column, width in zip(padded, kept.values(), strict=False)
     )
     template, is_coloured = GAP.join([*fields, "{}"]), supports_colour()
-    yield colourise(
-        template.format(*(column.title for column in columns)), Tone.TITLE, is_coloured=is_coloured
-    )
+    yield colourise(template.format(*(column.title for column in kept)), Tone.TITLE, is_coloured=is_coloured)
     texts = [column.text for column in padded]
     for row in rows:
         yield template.format(*[text(row) for text in texts], _coloured(last.text(row), is_coloured))
+    if omitted := [column.title for column in columns if column not in kept]:
+        yield omission_note(omitted)
 
 
 def _coloured(cell: str | TextRun, is_coloured: bool) -> str:

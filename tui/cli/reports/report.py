@@ -28,6 +28,11 @@ class Column(Generic[R]):
     is_right: bool = False
     is_essential: bool = False
     """Whether the column stays on a terminal even if all its cells are empty or unknown."""
+    drop_order: int | None = None
+    """If set, a narrow terminal omits the column to keep each row on one line. The lowest number goes first."""
+    sort_key: Callable[[R], Any] | None = None
+    """Returns what `--sort` compares, if that is not the value of `field`. None is unknown."""
+    is_greatest_first: bool = False
 
 
 @dataclass(frozen=True, kw_only=True)

@@ -19,6 +19,7 @@ from ktui.tui.cli.option_values import input_file
 from ktui.tui.cli.options import connection_options, require_address
 from ktui.tui.cli.param_types import Bytes, Seconds
 from ktui.tui.cli.reports.gaps import allow_incomplete_option
+from ktui.tui.cli.reports.sort_option import sort_option
 from ktui.tui.cli.two_clusters import resolve_clusters, source_and_target_options
 
 if TYPE_CHECKING:
@@ -36,6 +37,7 @@ def topic() -> None:
 
 
 @topic.command("list")
+@click.argument("patterns", metavar="[PATTERN]...", nargs=-1)
 @click.option(
     "--under-replicated-partitions",
     "under_replicated",
@@ -65,12 +67,16 @@ def topic() -> None:
     metavar="DURATION",
     help="Measure messages and bytes per second for this long, e.g. 10s.",
 )
+@sort_option
 @click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")
 @csv_option
 @allow_incomplete_option
 @connection_options
 def list_topics(target: ConnectionConfig, **given: Any) -> None:
-    """List topics, or partitions with replication problems."""
+    """List topics, or partitions with replication problems.
+
+    A PATTERN selects topics by name, and can contain the wildcards * and ?.
+    """
     from ktui.tui.cli.topics.reading import TopicListOptions, list_topics
 
     require_address(target)
@@ -91,7 +97,10 @@ def list_topics(target: ConnectionConfig, **given: Any) -> None:
 def describe_topics(
     target: ConnectionConfig, topics: tuple[str, ...], *, if_exists: bool, as_json: bool
 ) -> None:
-    """Show a topic's partitions, replicas, ISR, offsets and configs."""
+    """Show a topic's partitions, replicas, ISR, offsets and configs.
+
+    A TOPIC can contain the wildcards * and ?.
+    """
     from ktui.tui.cli.topics.describing import describe_topics
 
     require_address(target)
@@ -186,7 +195,8 @@ def show_traffic(
     """Show the past throughput of topics.
 
     Counts offsets by record timestamp, so the result includes transaction markers and follows the producers' clocks.
-    Steps start at multiples of their length since the epoch. The limit is 20,000 steps.
+    Steps start at multiples of their length since the epoch. The limit is 20,000 steps. A TOPIC can contain the
+    wildcards * and ?.
     """
     from ktui.tui.cli.topics.traffic import parse_period, show_traffic
 

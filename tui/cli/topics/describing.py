@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Iterable, Mapping, Sequence
 from contextlib import suppress
+from functools import partial
 
 from ktui.adapters.client.confirmation.model import Confirmation
 from ktui.adapters.client.confirmation.topics import disputed_topic_error
@@ -13,17 +14,20 @@ from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.common.concurrency import gather_pair, in_background
 from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.common.name_selection import split_topic_lists
 from ktui.adapters.common.shell_words import Positional
 from ktui.adapters.common.suggestions import suggest
+from ktui.adapters.common.topic_patterns import is_pattern
 from ktui.adapters.dlq.names import may_be_dead_letter_topic
-from ktui.adapters.live.oneshot import OpenCluster, open_cluster
-from ktui.adapters.polling.scope import Scope
+from ktui.adapters.live.oneshot import OpenCluster, open_cluster, require_topics
+from ktui.adapters.polling.scope import WHOLE_CLUSTER, Scope
 from ktui.adapters.polling.topic_details import TopicDetails, fetch_details_of_topics
 from ktui.adapters.topic_users.model import TopicUsers
 from ktui.tui.cli.colour import supports_colour
 from ktui.tui.cli.exits import ExitCode, print_error, print_note
 from ktui.tui.cli.printing import print_json, print_text
 from ktui.tui.cli.reports.gaps import report_gaps
+from ktui.tui.cli.selection import expand_patterns, unmatched_errors
 from ktui.tui.cli.topics.json import describe_document
 from ktui.tui.cli.topics.snapshot import print_caveats, read_snapshot
 from ktui.tui.cli.topics.text import describe_lines
@@ -36,10 +40,11 @@ _Details = tuple[list[TopicDetails], Mapping[str, TopicUsers]]
 async def describe_topics(
     target: ConnectionConfig, names: Sequence[str], *, as_json: bool, if_exists: bool = False
 ) -> int:
-    """Print the details of the named topics, report any that do not exist, and return the exit code."""
-    scope = Scope(frozenset(names))
+    """Print the details of the selected topics, report any that do not exist, and return the exit code."""
+    words = split_topic_lists(names)
+    scope = WHOLE_CLUSTER if any(map(is_pattern, words)) else Scope(frozenset(words))
     async with open_cluster(target, with_log_dirs=True, with_settings=True, scope=scope) as cluster:
-        unique_names = list(dict.fromkeys(names))
+        unique_names, unmatched = await expand_patterns(words, partial(_snapshot_names, cluster))
         snapshot, (details, users) = await _read_with_details(cluster, target, unique_names)
         topics = _existing(snapshot, unique_names)
         described = list(zip(topics, details, strict=True))
@@ -57,14 +62,18 @@ async def describe_topics(
         print_json(document)
     else:
         _print_descriptions(snapshot, described, dead_letters, users)
-    for message in errors:
+    for message in (*errors, *unmatched_errors("Topic", unmatched)):
         print_error(message)
-    if disputed or (missing and not if_exists):
+    if disputed or ((missing or unmatched) and not if_exists):
         return ExitCode.REFUSED
     lacks_groups = any(gap.is_failure for found in users.values() for gap in found.gaps)
     return report_gaps(
         ["Some consumer groups could not be read, so there may be more consumers."] * lacks_groups
     )
+
+
+async def _snapshot_names(cluster: OpenCluster) -> list[str]:
+    return [topic.name for topic in require_topics(await cluster.snapshot()).topics]
 
 
 def _disputed_topic_errors(confirmation: Confirmation | None, missing: Iterable[str]) -> dict[str, str]:

@@ -9,7 +9,7 @@ from typing import Final
 from ktui.adapters.cluster.mirror_topics import MirrorLog, aliases_of, remote_topic
 from ktui.adapters.common.concurrency import gather_pair
 from ktui.adapters.common.formats import counted
-from ktui.adapters.common.topic_patterns import matches
+from ktui.adapters.common.name_selection import select_topic_names
 from ktui.adapters.topic_diff.compare import Difference, DifferenceKind, compare_topics, select_topics
 from ktui.adapters.topic_diff.side import Side
 from ktui.adapters.topic_diff.unchecked import Unchecked
@@ -37,9 +37,8 @@ async def diff_topics(
             unchecked.add_same_cluster(source.name, target.name)
         names = select_topics(*sides, patterns)
         differences = (await compare_topics(*sides, {name: name for name in names}, unchecked)).differences
-    for pattern in patterns:
-        if not any(matches(pattern, name) for name in names):
-            unchecked.add(f"'{pattern}'", "either cluster", "no topic that you may describe matches it")
+    for pattern in select_topic_names(patterns, names).unmatched:
+        unchecked.add(f"'{pattern}'", "either cluster", "no topic that you may describe matches it")
     not_checked = unchecked.lines()
     if as_json:
         print_json({"differences": [one._asdict() for one in differences], "not_checked": not_checked})

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 from dataclasses import replace
 from functools import partial
 from typing import Any, Final
@@ -12,7 +12,7 @@ from ktui.adapters.cluster.health import PartitionClass
 from ktui.adapters.cluster.model import ClusterSnapshot, ReadFailure
 from ktui.adapters.cluster.partition_states import is_under_replicated
 from ktui.adapters.cluster.problems.stalls import Stalls
-from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.cluster.topics import Topic, TopicMap
 from ktui.adapters.live.oneshot import open_cluster
 from ktui.adapters.polling.scope import WHOLE_CLUSTER
 from ktui.frozen import frozen
@@ -25,6 +25,7 @@ from ktui.tui.cli.cluster.status_json import (
 from ktui.tui.cli.reports.printer import print_report
 from ktui.tui.cli.reports.report import ROWS, Json, Report
 from ktui.tui.cli.saved_names import save_topics
+from ktui.tui.cli.selection import report_unmatched, select_topics
 from ktui.tui.cli.topics.json import Rates, list_envelope, topic_document
 from ktui.tui.cli.topics.snapshot import frozen_notes, read_snapshot, state_gaps
 from ktui.tui.cli.topics.text import list_columns
@@ -56,6 +57,8 @@ class TopicListOptions:
     rates_s: float | None = None
     """The number of seconds to measure rates for, or None to skip measuring."""
     as_csv: bool = False
+    patterns: tuple[str, ...] = ()
+    sort: str | None = None
 
     @property
     def is_about_partitions(self) -> bool:
@@ -76,8 +79,9 @@ class TopicListOptions:
 
 
 async def list_topics(target: ConnectionConfig, question: TopicListOptions) -> int:
-    """Print all topics, or the unhealthy partitions that the options select, and return the exit code."""
+    """Print the topics or unhealthy partitions that the options select, and return the exit code."""
     lists_topics = not question.is_about_partitions
+    sort = _sorter(question)
     async with open_cluster(
         target,
         with_log_dirs=lists_topics,
@@ -87,8 +91,11 @@ async def list_topics(target: ConnectionConfig, question: TopicListOptions) -> i
     ) as cluster:
         snapshot = await read_snapshot(cluster)
         save_topics(target, snapshot)
-        rates = None
-        if question.rates_s is not None:
+        topics, errors = select_topics(snapshot, question.patterns)
+        if question.patterns:
+            snapshot = replace(snapshot, topics=TopicMap.of(topics))
+        rates: Rates | None = None if question.rates_s is None else {}
+        if question.rates_s is not None and topics:
             from ktui.adapters.rates.sampling.measure import measure_rates
 
             measured = await measure_rates(cluster.pool, snapshot, question.rates_s)
@@ -97,7 +104,25 @@ async def list_topics(target: ConnectionConfig, question: TopicListOptions) -> i
     report: Report[Any] = (
         _topics_report(snapshot, question, rates) if lists_topics else _partitions_report(snapshot, question)
     )
-    return print_report(report, as_json=question.as_json, as_csv=question.as_csv)
+    if errors:
+        report = replace(report, if_empty="")
+    return report_unmatched(
+        errors, print_report(sort(report), as_json=question.as_json, as_csv=question.as_csv)
+    )
+
+
+def _sorter(options: TopicListOptions) -> Callable[[Report[Any]], Report[Any]]:
+    """Return the function that applies `--sort`. Raises UsageError for an unknown column, before anything is read."""
+    if options.sort is None:
+        return lambda report: report
+    from ktui.tui.cli.reports.sorting import parse_sort_order, sorted_report
+
+    if options.is_about_partitions:
+        return partial(sorted_report, order=parse_sort_order(options.sort, PARTITION_COLUMNS))
+    has_rates = options.rates_s is not None
+    columns = list_columns(ClusterSnapshot(), {} if has_rates else None)
+    hint = "" if has_rates else "To sort by a rate, add --rates."
+    return partial(sorted_report, order=parse_sort_order(options.sort, columns, hint))
 
 
 def _merge_failures(first: Iterable[ReadFailure], second: Iterable[ReadFailure]) -> tuple[ReadFailure, ...]:

@@ -10,18 +10,17 @@ from typing import Any, Final
 from ktui.adapters.changes.shell import format_ktui_command
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.formats import and_more, counted
-from ktui.adapters.common.topic_patterns import matches
 from ktui.adapters.live.oneshot import open_cluster, require_topics
 from ktui.adapters.review.model import Finding, Skew, TopicReview, Unchecked, reclaimable_bytes
 from ktui.adapters.review.reviewer import TopicReviewer
 from ktui.tui.cli.cluster.status_json import fault_documents
 from ktui.tui.cli.colour import colourise, supports_colour
-from ktui.tui.cli.exits import ExitCode, print_error
 from ktui.tui.cli.fitting import prose
 from ktui.tui.cli.fitting.width import fit_text, output_width
 from ktui.tui.cli.progress_line import ProgressLine
 from ktui.tui.cli.reports.printer import print_report
 from ktui.tui.cli.reports.report import ROWS, Report
+from ktui.tui.cli.selection import report_unmatched, select_topics
 from ktui.tui.text.formats import size
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.topic_review import describe_totals, explain
@@ -49,7 +48,7 @@ async def review_topics(
         show_progress("reading the cluster metadata")
         async with open_cluster(target, with_timeline=False) as cluster:
             snapshot = require_topics(await cluster.snapshot())
-            unmatched = [p for p in patterns if not any(matches(p, topic.name) for topic in snapshot.topics)]
+            _, unmatched = select_topics(snapshot, patterns)
             reviewer = TopicReviewer(
                 target,
                 cluster.pool,
@@ -62,9 +61,7 @@ async def review_topics(
     finally:
         line.show("")
     if review is None:
-        for pattern in dict.fromkeys(unmatched):
-            print_error(f"No topic that you are authorized to describe matches '{safe(pattern)}'.")
-        return ExitCode.REFUSED
+        return report_unmatched(unmatched)
     return print_report(_report(review, target), as_json=as_json, as_csv=as_csv)
 
 

@@ -7,14 +7,14 @@ from typing import TYPE_CHECKING
 
 from ktui.adapters.client.requests.topic_settings import settings_from_configs
 from ktui.adapters.cluster.model import ClusterSnapshot
-from ktui.adapters.cluster.partition_states import described_partitions
+from ktui.adapters.cluster.partition_states import described_partitions, summarize_topic
 from ktui.adapters.cluster.partitions import Partition
 from ktui.adapters.cluster.problems.stalls import Stalls
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.common.formats import counted
 from ktui.adapters.rates.keys import BytesRate, MeasuredRate
 from ktui.tui.cells.byte_rates import bytes_cell
-from ktui.tui.cli.cluster.partition_table import format_broker_ids, format_leader
+from ktui.tui.cli.cluster.partition_table import format_broker_ids, format_leader, state_rank
 from ktui.tui.cli.reports.report import Column
 from ktui.tui.cli.text_table import table_lines
 from ktui.tui.text.formats import UNKNOWN, number, rate, size, size_with_unit, topic_id
@@ -36,12 +36,39 @@ def list_columns(snapshot: ClusterSnapshot, rates: Mapping[str, MeasuredRate] | 
     stalls, sizes = Stalls.from_snapshot(snapshot), snapshot.sizes.by_topic
     return [
         Column("TOPIC", "name", lambda topic: safe(topic.name)),
-        Column("PARTITIONS", "partitions", lambda topic: str(topic.partition_count), is_right=True),
-        Column("RF", "replication_factor", lambda topic: number(topic.replication_factor), is_right=True),
-        Column("MIN ISR", "min_isr", lambda topic: number(topic.settings.min_isr), is_right=True),
-        Column("SIZE", "size_bytes", lambda topic: size(sizes.get(topic.name)), is_right=True),
+        Column(
+            "PARTITIONS",
+            "partitions",
+            lambda topic: str(topic.partition_count),
+            is_right=True,
+            drop_order=4,
+            is_greatest_first=True,
+        ),
+        Column(
+            "RF",
+            "replication_factor",
+            lambda topic: number(topic.replication_factor),
+            is_right=True,
+            drop_order=2,
+        ),
+        Column(
+            "MIN ISR", "min_isr", lambda topic: number(topic.settings.min_isr), is_right=True, drop_order=1
+        ),
+        Column(
+            "SIZE",
+            "size_bytes",
+            lambda topic: size(sizes.get(topic.name)),
+            is_right=True,
+            drop_order=5,
+            is_greatest_first=True,
+        ),
         *(() if rates is None else _rate_columns(rates)),
-        Column("HEALTH", "health", lambda topic: _health_label(topic, snapshot, stalls)),
+        Column(
+            "HEALTH",
+            "health",
+            lambda topic: _health_label(topic, snapshot, stalls),
+            sort_key=lambda topic: state_rank(summarize_topic(topic, stalls).state),
+        ),
     ]
 
 
@@ -59,8 +86,10 @@ def _rate_columns(rates: Mapping[str, MeasuredRate]) -> list[Column[Topic]]:
         return plain(bytes_cell(None if amount is None or method is None else BytesRate(amount, method)))
 
     return [
-        Column("MSG/S", "rates.messages_per_s", messages_text, is_right=True),
-        Column("BYTES/S", "rates.bytes_per_s", bytes_text, is_right=True),
+        Column("MSG/S", "rates.messages_per_s", messages_text, is_right=True, is_greatest_first=True),
+        Column(
+            "BYTES/S", "rates.bytes_per_s", bytes_text, is_right=True, drop_order=3, is_greatest_first=True
+        ),
     ]
 
 

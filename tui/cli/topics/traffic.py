@@ -25,6 +25,7 @@ from ktui.tui.cli.fitting.width import fit_text
 from ktui.tui.cli.progress_line import ProgressLine
 from ktui.tui.cli.reports.printer import print_report
 from ktui.tui.cli.reports.report import ROWS, Report
+from ktui.tui.cli.selection import expand_patterns, report_unmatched, unmatched_errors
 from ktui.tui.text.formats import rate
 from ktui.tui.text.past_traffic import traffic_notes
 from ktui.tui.text.sanitise import safe
@@ -75,7 +76,9 @@ async def show_traffic(
     as_csv: bool,
 ) -> int:
     """Read and print the past traffic of topics, and return the exit code. Raises AdapterError."""
-    past = await _read(target, names, since_ms, step_ms)
+    past, unmatched = await _read(target, names, since_ms, step_ms)
+    if past is None:
+        return report_unmatched(unmatched_errors("Topic", unmatched))
     topics = {str(name): series for name, series in past.series.items()}
     notes = [f"note: {name}: {note}" for name, series in topics.items() for note in traffic_notes(series)]
     report = Report(
@@ -95,8 +98,10 @@ async def show_traffic(
     return print_report(report, as_json=as_json, as_csv=as_csv)
 
 
-async def _read(target: ConnectionConfig, names: Sequence[str], since_ms: int, step_ms: int) -> PastTraffic:
-    """Connect and run the query, showing its progress on a terminal."""
+async def _read(
+    target: ConnectionConfig, names: Sequence[str], since_ms: int, step_ms: int
+) -> tuple[PastTraffic | None, list[str]]:
+    """Connect and run the query, showing its progress on a terminal, or return the patterns that match nothing."""
     brokers, line = create_broker_lookup(target), ProgressLine()
 
     def show_progress(past: PastTraffic) -> None:
@@ -106,14 +111,17 @@ async def _read(target: ConnectionConfig, names: Sequence[str], since_ms: int, s
         await brokers.find_once()
         topics = []
         client = KafkaClient(brokers.pool, timeout_s=target.timeout_s)
-        for topic in (await client.describe_topics(names)).values():
+        selected, unmatched = await expand_patterns(names, client.topic_names)
+        if unmatched:
+            return None, unmatched
+        for topic in (await client.describe_topics(selected)).values():
             if isinstance(topic, AdapterError):
                 raise topic
             topics.append(topic)
         boundaries = step_boundaries(since_ms, round(time.time() * 1000), step_ms)
         query = TrafficQuery(topics, {topic.name: topic.topic_partitions for topic in topics}, boundaries)
         history = TrafficHistory(brokers.pool, target.timeout_s)
-        return await history.read(query, show_progress if sys.stderr.isatty() else None)
+        return await history.read(query, show_progress if sys.stderr.isatty() else None), []
     finally:
         line.show("")
         await brokers.close()

@@ -128,3 +128,12 @@ async def test_memory_does_not_grow_with_the_output(
     assert peaks[2] < peaks[1] + 100_000
     text = (tmp_path / "out").read_text()
     assert (len(json.loads(text)["partitions"]) if "as_json" in output else text.count("\n") - 1) == 6_000
+
+
+@pytest.mark.parametrize(("brokers", "sizes"), [((), [(1, 9), (0, 5)]), ((2,), [(0, 3), (1, None)])])
+async def test_sort_by_size_uses_the_leader_or_the_one_broker(brokers, sizes, serve: Serve, capsys) -> None:
+    replicas = {1: {"orders": {0: 5, 1: 9}}, 2: {"orders": {0: 3}}}
+    serve(replace(CLUSTER, sizes=replace(CLUSTER.sizes, replicas=replicas)))
+    await list_partitions(TARGET, PartitionFilter(["orders"], frozenset(brokers)), sort="size", as_json=True)
+    listed = json.loads(capsys.readouterr().out)["partitions"]
+    assert [(row["partition"], row["size_bytes"]) for row in listed] == sizes

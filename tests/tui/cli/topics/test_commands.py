@@ -174,7 +174,7 @@ async def test_topic_describe_escapes_control_characters_and_hides_secrets(
     assert r"retention.ms=1\x1b[31m" in captured.out
     assert "a.secret=(hidden)" in captured.out
     assert "\x1b" not in captured.out + captured.err
-    assert r"Topic no\x1b[2Jpe does not exist" in captured.err
+    assert r"No topic matches no\x1b[2Jpe" in captured.err
 
 
 async def test_topic_describe_names_the_streams_application_that_owns_the_topic(
