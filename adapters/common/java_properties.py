@@ -20,7 +20,9 @@ from ktui.frozen import frozen
 
 MAX_PROPERTIES_BYTES: Final = 1 << 20
 _TRIM_CHARACTERS: Final = "".join(map(chr, range(33)))
-_LINE_END: Final = re.compile(r"\r\n|\r|\n")
+_LINE_END: Final = re.compile(r"\r\n?")
+_CONTINUED_ENTRY: Final = re.compile(r"^(?![ \t\f]*+[#!])(?:(?:[^\\\n]|\\.)*+\\\n)++.*", re.MULTILINE)
+_CONTINUATION: Final = re.compile(r"\\\n[ \t\f]*")
 
 
 def java_trim(text: str) -> str:
@@ -92,12 +94,21 @@ def parse_properties(text: str, what: str) -> Mapping[str, PropertyEntry]:
     entries: dict[str, PropertyEntry] = {}
     line = 1
     try:
-        for element in javaproperties.parse(text):
+        for element in javaproperties.parse(_CONTINUED_ENTRY.sub(_join_lines, _LINE_END.sub("\n", text))):
             if isinstance(element, javaproperties.KeyValue):
                 # Keep file order, for callers that treat two spellings as one key.
                 entries.pop(element.key, None)
                 entries[element.key] = PropertyEntry(element.value, line)
-            line += len(_LINE_END.findall(element.source))
+            line += element.source.count("\n")
     except javaproperties.InvalidUEscapeError:
         raise ConfigError(f"{what}: line {line}: \\u must be followed by four hexadecimal digits") from None
     return entries
+
+
+def _join_lines(entry: re.Match[str]) -> str:
+    """Put a continued entry on one line, followed by empty lines that keep the line numbers.
+
+    The time that javaproperties needs grows with the square of an entry's lines, and an inline CA bundle has thousands.
+    """
+    joined, count = _CONTINUATION.subn("", entry[0])
+    return joined + "\n" * count

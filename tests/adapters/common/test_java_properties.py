@@ -4,7 +4,9 @@ from __future__ import annotations
 
 import random
 from pathlib import Path
+from unittest.mock import Mock
 
+import javaproperties
 import pytest
 
 from ktui.adapters.common.errors import ConfigError
@@ -132,3 +134,27 @@ def test_properties_are_parsed_identically_regardless_of_encoding_and_line_endin
         assert {key: entry.value for key, entry in read_properties(file, known=["name"]).items()} == dict(
             CLEAN
         ), text
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        "a=1\\\n  2\\\r\n\t3\nb=4",
+        "# c\\\na=1\\\n  #2\n",
+        "a=1\\\\\nb=2\\\\\\\n  3",
+        "a=1\\\n\nb=2\\\n 3\\",
+        "a\\\n b\\\n = \\\n \\u00\\\n fc",
+    ],
+)
+def test_joining_continued_lines_changes_no_value(text: str) -> None:
+    assert {key: entry.value for key, entry in parse_properties(text, "x").items()} == javaproperties.loads(
+        text
+    )
+
+
+def test_an_inline_ca_bundle_reaches_the_parser_as_one_line(monkeypatch: pytest.MonkeyPatch) -> None:
+    parse = Mock(wraps=javaproperties.parse)
+    monkeypatch.setattr(javaproperties, "parse", parse)
+    entries = parse_properties("ca=\\\n" + "  MIIB \\\n" * 3_000 + "  END\nb=1", "x")
+    assert "\\\n" not in parse.call_args.args[0]
+    assert (entries["ca"].value, entries["b"].line) == ("MIIB " * 3_000 + "END", 3_003)
