@@ -19,10 +19,13 @@ def read_json(path: str | Path) -> object:
     return parse_json_document(read_bytes(path), path)
 
 
-def parse_json_document(text: str | bytes, path: str | Path, *, numbers_as_text: bool = False) -> object:
+def parse_json_document(
+    text: str | bytes, path: str | Path, *, numbers_as_text: bool = False, has_secrets: bool = False
+) -> object:
     """Parse the text of a JSON file. Raises ConfigError that names `path` and the location of the error.
 
     With `numbers_as_text`, numbers are returned as strings exactly as written, such as `7.10` and `1e5`.
+    With `has_secrets`, no error quotes a value.
     """
     number_parsers: dict[str, Any] = {"parse_float": str, "parse_int": str} if numbers_as_text else {}
     try:
@@ -33,7 +36,9 @@ def parse_json_document(text: str | bytes, path: str | Path, *, numbers_as_text:
     except UnicodeDecodeError as error:
         raise encoding_error(error, str(path)) from None
     except _DuplicateKeyError as error:
-        raise ConfigError(f"{path}: {error}.") from None
+        name, fields = error.args
+        excerpt = "" if has_secrets else f" in {json.dumps(fields, ensure_ascii=False)[:_EXCERPT_LENGTH]}"
+        raise ConfigError(f'{path}: "{name}" appears twice{excerpt}.') from None
     except RecursionError:
         raise ConfigError(f"{path} cannot be read: its lists or objects are nested too deeply.") from None
     except ValueError:
@@ -42,7 +47,7 @@ def parse_json_document(text: str | bytes, path: str | Path, *, numbers_as_text:
 
 
 class _DuplicateKeyError(ValueError):
-    """Raised when an object has two keys with the same name, one of which would be silently ignored."""
+    """Raised with a repeated key and its object, because one of the values would be silently ignored."""
 
 
 def _build_object(pairs: list[tuple[str, object]]) -> dict[str, object]:
@@ -50,9 +55,7 @@ def _build_object(pairs: list[tuple[str, object]]) -> dict[str, object]:
     fields = dict(pairs)
     if len(fields) < len(pairs):
         ((duplicate, _),) = Counter(name for name, _ in pairs).most_common(1)
-        raise _DuplicateKeyError(
-            f'"{duplicate}" appears twice in {json.dumps(fields, ensure_ascii=False)[:_EXCERPT_LENGTH]}'
-        )
+        raise _DuplicateKeyError(duplicate, fields)
     return fields
 
 

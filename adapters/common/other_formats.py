@@ -23,6 +23,8 @@ _FORMATS: Final = (
     ("plain text", r"[^\s.=:\\]++(?!\s*+[=:])(?:\s|$)"),
 )
 """Each format's name, and the start of a typical line."""
+_NESTED_YAML: Final = re.compile(r"( *+)[\w.-]++: *+\n\1 ++[^\s#]")
+"""Matches a key above an indented line. A dotted key with only a colon could otherwise be an empty property."""
 
 
 def find_other_format(text: str, entry_lines: Iterable[int]) -> tuple[str, int] | None:
@@ -36,4 +38,7 @@ def find_other_format(text: str, entry_lines: Iterable[int]) -> tuple[str, int] 
         for number, line in starts.items():
             if re.match(pattern, line):
                 return name, number
+    for number in starts:
+        if _NESTED_YAML.match("\n".join(lines[number - 1 : number + 1])):
+            return "YAML", number
     return None

@@ -80,7 +80,7 @@ def parse_config_json(text: str | bytes, path: str | Path) -> dict[str, str]:
 
     Raises ConfigError, with a message that starts with `path`, if the JSON is invalid.
     """
-    document = parse_json_document(text, path, numbers_as_text=True)
+    document = parse_json_document(text, path, numbers_as_text=True, has_secrets=True)
     inner = document.get("config") if isinstance(document, dict) else None
     settings = inner if isinstance(inner, dict) else document
     if not isinstance(settings, dict):

@@ -48,3 +48,17 @@ def test_strimzi_manifest_is_not_accepted_as_a_connector_config(file: Path) -> N
     file.write_text("apiVersion: kafka.strimzi.io/v1beta2\nkind: KafkaConnector\nspec:\n  class: A\n")
     with pytest.raises(ConfigError, match=r"looks like YAML.*From a Kubernetes manifest"):
         read_settings(file)
+
+
+def test_error_about_a_repeated_key_quotes_no_password(file: Path) -> None:
+    file.write_text('{"connection.password": "hunter2", "topics": "a", "topics": "b"}')
+    with pytest.raises(ConfigError, match=r'"topics" appears twice\.$'):
+        read_settings(file)
+
+
+def test_yaml_that_nests_below_a_dotted_key_is_refused(file: Path) -> None:
+    file.write_text("connector.class: S3Sink\ntransforms.mask:\n  fields: card\n")
+    with pytest.raises(ConfigError, match="line 2 looks like YAML"):
+        read_settings(file)
+    file.write_text("connector.class: S3Sink\ntopic.prefix:\ntopics: a\n")
+    assert read_settings(file)["topic.prefix"].reveal() == ""
