@@ -124,6 +124,8 @@ def _parse_whole_number(text: str, label: str) -> int:
         raise ValueError(f"invalid {label}: expected a whole number, but found {len(text):,} characters")
     if (number := _WHOLE_NUMBER.fullmatch(text)) is not None:
         return int(number[1] or number[2])
+    if text == "-":
+        raise ValueError(f"the {label} is '-', which Kafka's tools print if there is none. Remove the row")
     if _FORMATTED_NUMBER.fullmatch(text):
         raise ValueError(
             f"invalid {label} {text!r}: a spreadsheet has formatted or rounded the number. Write it in plain digits"

@@ -94,9 +94,16 @@ def _find_start(text: str, groups: Collection[str]) -> tuple[str, _Row | None]:
 def _split_rows(text: str, separator: str) -> Iterator[_Row]:
     """Yield the rows that are not empty. Raises RowError if a quote is not closed."""
     lines = io.StringIO(text).readlines()
-    source = (f"{line.strip()}\n" for line in lines) if separator == _ALIGNED else lines
-    reader = csv.reader(source, delimiter=separator, skipinitialspace=True, strict=True)
     line = 1
+
+    def source() -> Iterator[str]:
+        for number, written in enumerate(lines, 1):
+            # A quote in a comment opens no cell. Only a row's first line can start a comment.
+            is_comment = number == line and written.lstrip().startswith("#")
+            kept = written.replace('"', "") if is_comment else written
+            yield f"{kept.strip()}\n" if separator == _ALIGNED else kept
+
+    reader = csv.reader(source(), delimiter=separator, skipinitialspace=True, strict=True)
     try:
         for written in reader:
             cells = [cell.strip() for cell in written]
