@@ -85,7 +85,9 @@ class ConfigProviders:
         self._check_path(alias, path)
         if provider == _DIRECTORY:
             return read_text(Path(path, key), largest=_MAX_SECRET_BYTES).rstrip("\n")
-        entry = read_properties(path, known=[key.lower()]).get(key)
+        entry = read_properties(path, known=[key.lower()], advise=lambda _: f"It has no property {key}").get(
+            key
+        )
         if entry is None:
             raise ConfigError(f"{path} has no property {key}")
         return entry.value

@@ -74,3 +74,10 @@ def test_unresolvable_password_placeholder_is_a_config_error_that_gives_the_caus
 ) -> None:
     with pytest.raises(ConfigError, match=f"line 3: sasl.password: .*{cause}"):
         security(written, f"{DECLARED}config.providers.{setting}")
+
+
+def test_a_mistyped_key_is_named_if_the_secrets_look_like_an_environment_file() -> None:
+    Path("secrets").write_text("DB_PASSWORD=x\n")
+    assert security("${file:secrets:DB_PASSWORD}").login.password.reveal() == "x"
+    with pytest.raises(ConfigError, match="no property DB_PASWORD"):
+        security("${file:secrets:DB_PASWORD}")
