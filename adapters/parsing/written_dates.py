@@ -12,7 +12,7 @@ _MONTH: Final = (
     r"|oct(?:ober)?|(?:nov|dec)(?:ember)?)\b\.?"
 )
 _DAY: Final = r"(?P<day>\d\d?)(?:st|nd|rd|th|\.)?"
-_CLOCK: Final = r"(?:,? (?:at )?(?P<clock>.+?))??"
+_CLOCK: Final = r"(?:,? (?:at |@ )?(?P<clock>.+?))??"
 _YEAR_AND_CLOCK: Final = rf"(?:,?[ -](?P<year>\d{{4}}))?{_CLOCK}(?: (?P<last_year>\d{{4}}))?"
 """The year follows the date, or comes last as in the output of `date`."""
 _NAMED_DATES: Final = (
