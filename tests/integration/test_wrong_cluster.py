@@ -11,7 +11,8 @@ import json
 import os
 import shlex
 import subprocess
-from collections.abc import Iterator, Mapping
+import sys
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from functools import partial
 from pathlib import Path
@@ -93,6 +94,13 @@ CHANGES: Final = {
     "fence-producer": "transaction fence payer --confirm payer",
 }
 """The command for each operation that changes Kafka itself. A new operation fails the test until it is listed."""
+KEEP_UNCHANGED_PARTITIONS: Final = """
+from unittest.mock import patch
+from ktui.tui.cli import main
+with patch("ktui.adapters.changes.operations.reassign._without_unchanged", lambda change, *_: change):
+    main()
+"""
+"""Runs ktui so that it tries to send a reassignment, although a single broker leaves nothing to move."""
 KAFKA_OPERATIONS: Final = [
     each.name
     for each in OPERATIONS_BY_NAME.values()
@@ -226,8 +234,8 @@ def crossed(clusters: Clusters, tmp_path: Path, monkeypatch: pytest.MonkeyPatch)
         assert [key for key in keys if key != ApiKey.API_VERSIONS] in ([], [ApiKey.METADATA])
 
 
-def run(command: str) -> tuple[int, str]:
-    words = ktui(*shlex.split(command))
+def run(command: str, program: Sequence[str] = ()) -> tuple[int, str]:
+    words = [*(program or ktui()), *shlex.split(command)]
     done = subprocess.run(
         words, input="record\n", capture_output=True, text=True, timeout=SERVER_PATIENCE_S, check=False
     )
@@ -253,10 +261,8 @@ def audit_log() -> list[dict[str, Any]]:
 def test_every_change_is_refused_when_a_broker_address_leads_to_another_cluster(
     crossed: Clusters, operation: str
 ) -> None:
-    code, output = run(f"{CHANGES[operation]} -b {crossed.servers}")
-    if operation == "reassign" and code == 0:  # A single broker leaves nothing to move, so nothing is sent.
-        assert ("Nothing to reassign" in output, audit_log()) == (True, [])
-        return
+    program = (sys.executable, "-c", KEEP_UNCHANGED_PARTITIONS) if operation == "reassign" else ()
+    code, output = run(f"{CHANGES[operation]} -b {crossed.servers}", program)
     assert code == WRONG_CLUSTER, output
     assert crossed.is_named_in(output)
     if operation == "cancel-reassignment" and crossed.b.zookeeper:
