@@ -218,6 +218,7 @@ class TailContext:
                 None
             )
             cursor.seen, cursor.reaches_back = 0, False
+            cursor.stable_end = None
         self.wake.set()
 
     @property

@@ -25,12 +25,15 @@ async def settle_transactions(run: TailContext, pool: BrokerPool) -> None:
         await run.budget.ready()
 
     generation = run.generation
-    ends = await wait_for_held_back(run.reader(pool, read_committed=True), held_back, run.spec.wait_s, pace)
+    reader = run.reader(pool, read_committed=True)
+    ends = await wait_for_held_back(reader, held_back, run.spec.wait_s, pace, reads_past_open=True)
     if generation != run.generation:
         return
     for partition, end in ends.items():
         cursor = run.cursors[partition]
         cursor.hides_records = end.hides_records
-        if end.offset > held_back[partition].start:
-            cursor.stop = cursor.end = end.offset
+        stop = end.offset if end.committed is None else end.committed.stop
+        if stop > held_back[partition].start:
+            cursor.stop = cursor.end = stop
+        cursor.stable_end = None if end.committed is None else end
     run.is_dirty = True

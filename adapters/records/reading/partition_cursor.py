@@ -6,6 +6,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass, field
 from typing import Final
 
+from ktui.adapters.client.held_back import StableEnd
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.reader import RecordSet
 from ktui.adapters.client.requests.fetch_wire import NOTHING
@@ -110,6 +111,8 @@ class PartitionCursor:
     """The number of consecutive failures in which the leader denied that it leads."""
     denial_reason: str | None = None
     """The reason for those denials, if a test has found one."""
+    stable_end: StableEnd | None = None
+    """The last stable offset, if `stop` lies beyond it to include the batches of committed transactions."""
 
     def node(self, now: float) -> int:
         """Return the broker to fetch from: the preferred read replica or else the leader. Negative means none."""
@@ -121,6 +124,24 @@ class PartitionCursor:
     def is_done(self) -> bool:
         """Return whether everything up to the stop offset has been fetched."""
         return self.stop is not None and self.position is not None and self.position >= self.stop
+
+    @property
+    def is_past_stable(self) -> bool:
+        """Return whether the next batches can be fetched only as uncommitted, and must pass `keep_committed`."""
+        return self.stable_end is not None and (self.position or 0) >= self.stable_end.offset
+
+    def keep_committed(self, fetched: RecordSet) -> RecordSet:
+        """Return an uncommitted fetch as if only the committed batches up to `stop` were readable."""
+        committed = self.stable_end and self.stable_end.committed
+        assert committed is not None
+        visible = [batch for batch in fetched.visible if batch.last_offset in committed.last_offsets]
+        return fetched._replace(visible=visible, readable_end=min(fetched.readable_end, committed.stop))
+
+    @property
+    def _passed_uncommitted(self) -> int:
+        """Return the number of records of open transactions that lay between the committed ones."""
+        committed = self.stable_end and self.stable_end.committed
+        return committed.uncommitted if committed and self.is_read_through else 0
 
     @property
     def unread_reason(self) -> str | None:
@@ -168,7 +189,7 @@ class PartitionCursor:
         blocked_from = max(self.end, self.start or 0)
         if self.stop is None or self.first_end is None:
             return max(0, self.high_watermark - blocked_from)
-        return max(0, min(self.high_watermark, self.first_end) - blocked_from)
+        return max(0, min(self.high_watermark, self.first_end) - blocked_from) + self._passed_uncommitted
 
     def is_awaited(self, now: float) -> bool:
         """Return whether this partition may soon produce records older than those of other partitions."""
@@ -245,7 +266,8 @@ class PartitionCursor:
             was_truncated=self.was_truncated,
             log_start=self.log_start,
             seen=self.seen,
-            offsets=self.offsets,
+            # The scan cannot tell the records of open transactions from aborted ones.
+            offsets=self.offsets._replace(aborted=max(0, self.offsets.aborted - self._passed_uncommitted)),
             is_start_compacted=self.is_start_compacted,
             holds_only_uncommitted=self.hides_records is False,
         )

@@ -89,7 +89,9 @@ class BrokerReader:
         self._link = link
         self._lookup = lookup
         self._scanner = ResponseScanner(run)
-        self._verifier = FetchVerifier(read_committed=run.spec.isolation is Isolation.READ_COMMITTED)
+        self._verifiers = {level: FetchVerifier(read_committed=level) for level in (False, True)}
+        self._is_past_stable = False
+        """Whether the claimed partitions are being read past their last stable offsets."""
         self._node_link = link if isinstance(link, NodeLink) else None
         self._fetch_timeout = asyncio.timeout(None)
         """The timeout around a fetch, which `abandon` triggers."""
@@ -146,11 +148,18 @@ class BrokerReader:
         now = asyncio.get_running_loop().time()
         claimed = [cursor for cursor in self._context.cursors.values() if self._can_fetch(cursor, now)]
         claimed = [cursor for cursor in claimed if not self._must_wait(cursor.partition)]
+        # A fetch has one isolation level.
+        claimed = [cursor for cursor in claimed if not cursor.is_past_stable] or claimed
+        self._is_past_stable = any(cursor.is_past_stable for cursor in claimed)
         own = self._context.key_cursor
         claimed.sort(key=lambda one: (one is not own, one.partition <= self._last_served, one.partition))
         for cursor in claimed:
             cursor.holder = self
         return claimed
+
+    @property
+    def _reads_committed(self) -> bool:
+        return self._context.spec.isolation is Isolation.READ_COMMITTED and not self._is_past_stable
 
     def _must_wait(self, partition: int) -> bool:
         """Return whether enough of the partition's records wait for their turn already."""
@@ -235,7 +244,9 @@ class BrokerReader:
         """Verify the batches of a response, and explain the offsets that it skips. Raises AdapterError."""
         replica = Replica(self.node, self._probe, self._find_local)
         offsets = {self._key(one.partition): one.offset for one in wanted}
-        sets = await self._verifier.verify(replica, offsets, self._by_partition(response))
+        sets = await self._verifiers[self._reads_committed].verify(
+            replica, offsets, self._by_partition(response)
+        )
         return _Fetched(response, sets, {one.partition: one.epoch for one in wanted})
 
     async def _probe(self, probes: Mapping[TopicPartition, Probe], wait_ms: int = 0) -> Response:
@@ -323,12 +334,11 @@ class BrokerReader:
 
     def _fetch_options(self) -> FetchOptions:
         """Build the wait time, size limit, isolation level and rack for a fetch request."""
-        spec = self._context.spec
         return FetchOptions(
             MAX_WAIT_MS,
             min(self._context.budget.fetch_bytes, self._fetch_bytes),
-            spec.isolation is Isolation.READ_COMMITTED,
-            spec.rack or "",
+            self._reads_committed,
+            self._context.spec.rack or "",
         )
 
     @staticmethod
@@ -362,6 +372,7 @@ class BrokerReader:
             if isinstance(result, AdapterError):
                 self._mark_failed([cursor], str(result))
             elif result is not None:
+                result = cursor.keep_committed(result) if self._is_past_stable else result
                 self._update_log_state(cursor, result.header, result.readable_end)
                 if self._advance(cursor, result, fetched.leader_epochs.get(part.partition, NOTHING)):
                     sets.append(result)
@@ -380,7 +391,7 @@ class BrokerReader:
         if part.high_watermark >= 0 and (cursor.end, cursor.high_watermark) != (end, part.high_watermark):
             cursor.end, cursor.high_watermark = end, part.high_watermark
             context.is_dirty = True
-        if cursor.stop is not None and cursor.first_end is not None:
+        if cursor.stop is not None and cursor.first_end is not None and cursor.stable_end is None:
             # A transaction that was open at the start may have ended, which makes more records readable.
             cursor.stop = max(cursor.stop, min(end, cursor.first_end))
         cursor.log_start = part.log_start if part.log_start >= 0 else cursor.log_start

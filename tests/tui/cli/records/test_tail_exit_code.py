@@ -11,6 +11,7 @@ from types import SimpleNamespace
 import click
 import pytest
 
+from ktui.adapters.client import held_back
 from ktui.adapters.records.filters.parser import parse_filter
 from ktui.adapters.records.query_spec import RecordQuery
 from ktui.adapters.records.tail_spec import TailSpec
@@ -58,7 +59,7 @@ def run(cluster: LogCluster, monkeypatch: pytest.MonkeyPatch, capfd: pytest.Capt
         context: click.Context = tail.make_context("tail", ["orders", *options])
         with context:
             code = await command(cluster.target, spec, as_json=True)
-        summary = json.loads(capfd.readouterr().err.splitlines()[-1])
+        summary = read.summary = json.loads(capfd.readouterr().err.splitlines()[-1])
         return code, summary["matched"], [gap["kind"] for gap in summary["gaps"]]
 
     return read
@@ -88,18 +89,49 @@ async def test_plain_record_behind_an_open_transaction_is_awaited_until_the_time
     assert await run(spec) == result
 
 
-@pytest.mark.parametrize(
-    ("commits", "result"),
-    [
-        (True, (2, 10, ["open-transaction"])),
-        (False, (0, 10, ["uncommitted"])),
-        (None, (0, 10, ["uncommitted"])),
-    ],
-)
-async def test_another_transaction_is_missing_only_if_it_has_committed(run, log, commits, result):
+@EVERY_READ
+@pytest.mark.parametrize(("commits", "matches"), [(True, 11), (False, 10), (None, 10)])
+async def test_parallel_transaction_is_read_without_a_wait_if_it_has_committed(
+    run, log, spec, commits, matches
+):
     log.begin_transaction()
     log.append_other_transaction(commits=commits)
-    assert await run(SPEC) == result
+    end_later(log, 1)
+    assert await run(spec) == (0, matches, ["uncommitted"])
+
+
+async def test_only_committed_records_are_read_past_an_open_transaction(run, log):
+    log.begin_transaction()
+    for commits in (False, True, False, True, None):
+        log.append_other_transaction(commits=commits)
+    assert await run(SPEC) == (0, 12, ["uncommitted"])
+    assert run.summary["held_back"] == 3  # The two open records, and the last marker.
+    assert run.summary["offsets"] == {
+        "records": 12,
+        "markers": 3,
+        "aborted": 2,
+        "compacted": 0,
+        "unreadable": 0,
+    }
+
+
+async def test_one_partition_is_awaited_while_another_is_read_past_its_open_transaction(run, cluster, log):
+    other = cluster.topics["orders"][1]
+    other.leader = log.leader
+    other.begin_transaction()
+    other.append_other_transaction(commits=True)
+    log.begin_transaction()
+    log.append(PLAIN)
+    asyncio.get_running_loop().call_later(2, lambda: log.end_transaction(commit=False))
+    assert await run(SPEC) == (0, 12, ["uncommitted"])
+
+
+async def test_long_backlog_of_committed_transactions_is_missing(run, log, monkeypatch):
+    monkeypatch.setattr(held_back, "MAX_COMMITTED_BATCHES", 1)
+    log.begin_transaction()
+    log.append_other_transaction(commits=True)
+    log.append_other_transaction(commits=True)
+    assert await run(SPEC) == (2, 10, ["open-transaction"])
 
 
 async def test_wait_ends_when_only_the_next_open_transaction_is_left(run, log):
