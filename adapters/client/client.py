@@ -81,6 +81,7 @@ SendToLeader: TypeAlias = Callable[
 ]
 """Like `Send`, but for the partitions that one broker leads, which are given as indexes by topic."""
 
+_LEADER_POLL_S: Final = 0.5
 _REFRESH_TIMEOUT_S: Final = 2.0
 """The timeout for Metadata after a failure. The broker that serves it may be the one that just failed."""
 _FAILOVER_S: Final = 30.0
@@ -206,6 +207,20 @@ class KafkaClient:
     ) -> TopicDescription | None:
         """Return one topic, or None if it does not exist. Raises AuthorizationError without Describe on it."""
         return topic_or_none((await self.describe_topics([name], broker=broker, timeout_s=timeout_s))[name])
+
+    async def describe_with_leaders(self, names: Iterable[str]) -> list[TopicDescription]:
+        """Return these topics, after waiting up to the timeout for partitions without a leader to get one.
+
+        Raises AdapterError, also if a topic does not exist.
+        """
+        clock = asyncio.get_running_loop().time
+        deadline = clock() + self.timeout_s
+        topics = all_values(await self.describe_topics(names))
+        while (offline := [name for name in topics if topics[name].leaderless]) and clock() < deadline:
+            await asyncio.sleep(_LEADER_POLL_S)
+            with suppress(AdapterError):  # The other partitions can still be read.
+                topics |= known_values(await self.describe_topics(offline))
+        return list(topics.values())
 
     async def describe_on_all_brokers(self, name: str) -> TopicDescription | RequestError:
         """Return a topic or its error, waiting for each live replica until its request times out."""

@@ -32,6 +32,7 @@ from ktui.adapters.common.errors import (
     RequestWithheldError,
 )
 from tests.adapters.client.fake_cluster import FakeCluster
+from tests.support.clusters.log_cluster import LogCluster
 from tests.support.patience import PATIENCE_S
 
 ORDERS = [("orders", 0), ("orders", 1), ("orders", 2)]
@@ -396,3 +397,15 @@ async def test_list_groups_is_retried_while_the_coordinator_is_loading(client: K
     assert await client.on_broker(ApiKey.LIST_GROUPS, 2, send) == "ok"
     with pytest.raises(ConnectError):
         await client.on_broker(ApiKey.LIST_GROUPS, 2, Script(REFUSED, "ok"))
+
+
+@pytest.mark.parametrize(("elected_after_s", "leaderless"), [(8, ()), (12, (0,))])
+async def test_description_waits_up_to_the_timeout_for_a_leader(
+    elected_after_s: float, leaderless: tuple[int, ...]
+) -> None:
+    logs = LogCluster()
+    log, _ = logs.create("orders", 2)
+    log.leader = -1
+    asyncio.get_running_loop().call_later(elected_after_s, setattr, log, "leader", 1)
+    (topic,) = await KafkaClient(logs.pool, timeout_s=10).describe_with_leaders(["orders"])
+    assert topic.leaderless == leaderless

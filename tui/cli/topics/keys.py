@@ -10,7 +10,6 @@ from typing import Any, Final, NamedTuple
 
 from ktui.adapters.client.client import KafkaClient
 from ktui.adapters.client.connections.config import ConnectionConfig
-from ktui.adapters.client.leaders import unknown_topic
 from ktui.adapters.common.decoded_text import DecodedText, RecordPart
 from ktui.adapters.live.broker_lookup import BrokerLookup, create_broker_lookup
 from ktui.adapters.records.decoding.format_sample import sample_records
@@ -96,9 +95,7 @@ async def _sample(brokers: BrokerLookup, name: str, limits: SampleLimits) -> Key
 
     try:
         await brokers.find_once()
-        topic = await KafkaClient(brokers.pool, timeout_s=target.timeout_s).describe_topic(name)
-        if topic is None:
-            raise unknown_topic(name)
+        (topic,) = await KafkaClient(brokers.pool, timeout_s=target.timeout_s).describe_with_leaders([name])
         return await sample_keys(brokers.pool, topic, limits, progress=show_progress)
     finally:
         line.show("")

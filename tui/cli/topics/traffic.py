@@ -13,7 +13,6 @@ import click
 
 from ktui.adapters.client.client import KafkaClient
 from ktui.adapters.client.connections.config import ConnectionConfig
-from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.common.formats import counted
 from ktui.adapters.live.broker_lookup import create_broker_lookup
 from ktui.adapters.parsing.duration_text import format_exact_duration
@@ -109,15 +108,11 @@ async def _read(
 
     try:
         await brokers.find_once()
-        topics = []
         client = KafkaClient(brokers.pool, timeout_s=target.timeout_s)
         selected, unmatched = await expand_patterns(names, client.topic_names)
         if unmatched:
             return None, unmatched
-        for topic in (await client.describe_topics(selected)).values():
-            if isinstance(topic, AdapterError):
-                raise topic
-            topics.append(topic)
+        topics = await client.describe_with_leaders(selected)
         boundaries = step_boundaries(since_ms, round(time.time() * 1000), step_ms)
         query = TrafficQuery(topics, {topic.name: topic.topic_partitions for topic in topics}, boundaries)
         history = TrafficHistory(brokers.pool, target.timeout_s)
