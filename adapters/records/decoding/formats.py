@@ -131,6 +131,11 @@ def read_scalar(data: bytes) -> DecodedText | None:
     return read_as(data, form)
 
 
+def looks_compressed(data: bytes) -> bool:
+    """Return whether data starts like the output of a codec that applications use."""
+    return any(data.startswith(magic) for _, magic in CODECS.values())
+
+
 def foreign_framing(data: bytes) -> str | None:
     """Return the name of the registry framing that the data appears to have, if ktui cannot decode that framing."""
     if _GLUE.match(data):

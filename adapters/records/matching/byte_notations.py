@@ -47,6 +47,8 @@ class ByteNotations:
         """The bytes behind the escapes that ktui prints."""
         self.needles = [*self._binary, *self.unescaped, *(self._digits.needles if self._digits else ())]
         """Byte strings of which uncompressed data contains one if it matches. Most searches have none."""
+        self.is_binary = bool(self._digits or self._binary) or b"\\" in text
+        """Whether the condition spells bytes or escapes, so that binary data can be compared without decoding."""
         spelled = filter(None, [*self._binary, self._digits.whole if self._digits else b""])
         self.as_base64 = [_as_field(data) for data in spelled]
         """The texts that JSON shows for a field with the bytes."""

@@ -42,6 +42,8 @@ class ConditionRewriter:
         """The bytes that conditions spell in another notation, and that a batch of text may have too."""
         self.spelled_in_values: list[bytes] = []
         """The same for binary values."""
+        self.seeks_value_content = False
+        """Whether a condition tests values for something other than the bytes that it spells."""
         self._documents: tuple[c.RecordContents | None, list[object]] = (None, [])
         self._reading: DecodedText | None = None
         """The decoded value from which `_documents` were parsed."""
@@ -77,7 +79,7 @@ class ConditionRewriter:
                 holds = self._with_notations(raw, partial(self._test_anywhere, raw, keys), keys)
                 return c.DisplayedCondition(condition, holds, condition.needles)
             case c.JsonCondition(expression):
-                self.tests_values = True
+                self.tests_values = self.seeks_value_content = True
                 self.fields.append(field := FieldTest(expression))
                 decide = partial(ValueBatch.test_field, test=field)
                 return replace(raw, as_displayed=partial(self._test_field, raw, field), decide=decide)
@@ -107,6 +109,7 @@ class ConditionRewriter:
         tests_headers = bool(in_headers.needles) and (name is not None or keys is not None)
         self.spelled += in_headers.needles if tests_headers else in_value.unescaped
         self.spelled_in_values += in_value.needles if name is None else ()
+        self.seeks_value_content |= name is None and not in_value.is_binary
 
         def has_bytes(record: c.RecordContents) -> bool:
             if name is None and in_value.match(record.value, self._values.read(record)):

@@ -85,6 +85,7 @@ class DisplayMatcher:
         self.filter = replace(
             wanted, conditions=tuple(map(rewriter.rewrite, wanted.conditions)), interpreter=self
         )
+        self._values.is_compared_as_bytes = not rewriter.seeks_value_content
         self._readers = [self._keys] * rewriter.tests_keys + [self._values] * rewriter.tests_values
         self.uses_command = any(reader.process for reader in self._readers)
         key = wanted.exact_key
@@ -246,7 +247,8 @@ class DisplayMatcher:
         values = self._values
         # With detection, every value is checked, so one compressed value need not slow down the other batches.
         may_skip = not values.forms or (values.form is DataFormat.AUTO and TextForm.AVRO not in values.forms)
-        if value and may_skip and values.is_plain(value):
+        is_raw = bool(value) and not values.is_interpreting and values.shows_sought_bytes(value or b"")
+        if value and may_skip and (is_raw or values.is_plain(value)):
             self._is_count_partial = True
             return False
         if values.is_interpreting or values.undecodable < _MAX_COUNTED:

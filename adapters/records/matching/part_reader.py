@@ -21,6 +21,7 @@ from ktui.adapters.records.decoding.format_sample import NO_SAMPLE, FormatSample
 from ktui.adapters.records.decoding.formats import (
     foreign_framing,
     is_text,
+    looks_compressed,
     may_need_format,
     needs_format,
     read_format,
@@ -63,6 +64,8 @@ class PartReader:
         self.is_interpreting = form is not DataFormat.TEXT or self.process is not None
         self.forms: set[TextForm] = set()
         """The forms of the data that was displayed differently from its bytes."""
+        self.is_compared_as_bytes = False
+        """Whether the filter seeks only bytes, which binary data of an unknown format cannot hide."""
         self.undecodable = 0
         self.reasons: Counter[str] = Counter()
         self.envelope: str | None = None
@@ -205,8 +208,18 @@ class PartReader:
             self.report(KEYS_AS_BYTES)
             if len(data) in _INTEGER_FORMS and not has_header:
                 self.report(_KEYS_MAY_BE_NUMBERS)
-        elif has_schema or (foreign_framing(data) if inner else not (is_text(data) or has_stray_bytes(data))):
+        elif has_schema or (foreign_framing(data) if inner else self._is_opaque(data)):
             self._count_undecodable(data, has_schema=has_schema)
+
+    def _is_opaque(self, data: bytes) -> bool:
+        """Return whether data that was not decoded may hide what the filter searches for."""
+        return not (is_text(data) or has_stray_bytes(data) or self.shows_sought_bytes(data))
+
+    def shows_sought_bytes(self, data: bytes) -> bool:
+        """Return whether the filter seeks only bytes, and data like this stores its bytes as they are."""
+        return self.is_compared_as_bytes and not (
+            looks_compressed(data) or has_schema_prefix(data) or foreign_framing(data)
+        )
 
     def _count_undecodable(self, data: bytes, *, has_schema: bool) -> None:
         self.undecodable += 1

@@ -197,3 +197,26 @@ def test_text_with_separators_is_readable_if_it_has_the_size_of_a_uuid():
         record(0, data, data, headers=(("h", data),)), None, Decoder(formats=RecordFormats(DataFormat.AUTO))
     )
     assert line.count(r"berlin\x01shelf1001") == 3
+
+
+@pytest.mark.parametrize(
+    ("text", "is_complete"),
+    [
+        ("value*=0x7c1e55", True),
+        (TRACE.hex(":"), True),
+        (quote(BASE64[0]), True),
+        ("value*=0x7c1e55 or value*=PAID", False),  # An enum symbol is stored as a number.
+        ("value*=0x7c1e55 or .status=PAID", False),
+    ],
+)
+@pytest.mark.parametrize("form", [DataFormat.AUTO, DataFormat.TEXT])
+async def test_binary_values_need_no_format_for_a_complete_search_of_bytes(text, is_complete, form):
+    made = records("value", TRACE, lambda data: data + b"\xff\xfe")
+    run = await search(text, made, RecordFormats(DataFormat.AUTO, form))
+    assert (offsets(run), run.view().has_undecoded) == ([SOUGHT], not is_complete)
+
+
+async def test_search_of_bytes_is_incomplete_if_values_stay_compressed():
+    made = records("value", TRACE * 9, gzip.compress)
+    run = await search("value*=0x7c1e55", made, RecordFormats(DataFormat.AUTO, DataFormat.TEXT))
+    assert run.view().has_undecoded
