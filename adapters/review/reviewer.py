@@ -115,6 +115,9 @@ class TopicReviewer:
             cluster.now_ms, self._idle_ms, len(topics), findings, unknown, faults, end_offsets, gaps
         )
 
+    def _is_selected(self, name: str) -> bool:
+        return not self._patterns or bool(select_topic_names(self._patterns, [name]).names)
+
     def _select_topics(self) -> Steps[None]:
         pace = StepTimer()
         names = (topic.name for topic in self._snapshot.topics)
