@@ -174,8 +174,11 @@ def test_read_commands_print_all_rows_or_fail_while_a_broker_hangs_or_a_coordina
         assert {name: result.errors for name, result in healthy.items() if result.code} == {}
         assert [name for name, result in healthy.items() if not result.values] == ["partition reassignments"]
 
+        assert 3 in {each.leader for each in real.client.topic(OFFSETS).values()}
         sandbox.inject_fault(FaultAction.HANG, "broker-3")
-        hung = walk(real, 3)
+        # ZooKeeper limits a session to 40 seconds, so the list that must lack groups does not compete for the CPU.
+        groups = run(real, "group list", 3)
+        hung = walk(real, 3) | {"group list": groups}
         sandbox.inject_fault(FaultAction.RESUME, "broker-3")
         check(hung, healthy)
         assert hung["status"].code != 0
