@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 import shlex
+import sys
 from collections.abc import Iterator
 from typing import Final, NamedTuple
 
@@ -30,34 +31,34 @@ class Step(NamedTuple):
 def steps(size: Size) -> Iterator[Step]:
     last = app_topics(size)[-1]
     yield Step("overview", "", r"Consumer groups +[\d,]+")
-    yield from _table("topics", r"Topics +\d.*app-0", last, rf"Topics +1 of.*{last}")
+    yield from _table("topics", r"Topics +\d.*▌", last, rf"Topics +1 of.*{last}")
     yield from _table("partitions", r"Partitions +[\d,]+ of.*app-0", last, r"Partitions +4 of")
     yield from _table("groups", r"g-\d+ +no consumers +\S+ +\d", "g-0099", r"Groups +1 of")
     yield from _table("acls", r"ACLs +[\d,]+ of.*User:", "app-0049", r"ACLs +10 of")
     for name, shown in {
         "brokers": r"Brokers +3.*127\.0\.0\.1",
-        "problems": "Problems",
-        "events": "Events",
-        "quorum": r"Quorum.*(?i:leader)",
+        "problems": "SINCE +PROBLEM|No problems",
+        "events": "TIME +EVENT",
+        "quorum": "voters caught up",
         "review": "topics reviewed",
-        "chart": "Chart",
-        "reassignments": "(?i)no reassignment",
-        "safe-to-stop": "(?i)safe to stop.*app-0",
-        "latency": r"(?i)latency.*\d ?ms",
+        "chart": "Messages per second: cluster",
+        "reassignments": "No reassignments",
+        "safe-to-stop": r"Safe to stop\?.*would be offline",
+        "latency": r"ID +STATUS.*\dms",
         "upgrade": r"metadata\.version",
-        "users": "SCRAM",
-        "quotas": "(?i)no quotas|no client quotas",
+        "users": r"SCRAM users +\d",
+        "quotas": r"Quotas +\d",
         "schemas": "orders-value",
-        "transactions": "(?i)no .*transactions",
+        "transactions": "No open transactions",
     }.items():
         yield Step(name, f":{name}\r", shown)
-    yield Step("tail", f":tail json-{size.records}\r", "customer")
+    yield Step("tail", f":tail json-{size.records}\r", r"OFFSET.*\bc\d+")
 
 
 def _table(name: str, shown: str, text: str, filtered: str) -> Iterator[Step]:
     yield Step(name, f":{name}\r", shown)
     yield Step(f"{name}, filter", f"/{text}", filtered)
-    yield Step("", "\x1b", shown)
+    yield Step("", "\x1b", r"\A(?!.*esc to clear)")
 
 
 def measure_console(lab: Lab, size: Size) -> dict[str, RunCost | str]:
@@ -77,7 +78,8 @@ def _measure_step(terminal: Terminal, process: psutil.Process, step: Step) -> Ru
     terminal.send(step.typed.encode())
     try:
         seconds = terminal.wait_for(lambda lines: bool(pattern.search("\n".join(lines))), _WITHIN_S)
-    except NeverShown:
+    except NeverShown as error:
+        sys.stderr.write(f"{error}\n")
         return f"never showed {step.shown!r}"
     cost = RunCost(seconds, process.memory_info().rss / 1e6, cpu_s=sum(process.cpu_times()[:2]) - used_s)
     terminal.wait_quiet(0.2)
