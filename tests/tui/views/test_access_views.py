@@ -80,6 +80,8 @@ async def test_acl_list_shows_principal_and_resource_and_can_be_filtered(set_res
         assert ui.line_with("User:bob").split() == ["User:bob", "Allow", "All", "Cluster", "10.0.0.1"]
         await go(ui, "acls bob")
         assert "User:alice" not in ui.text
+        await go(ui, "acls !bob")
+        await ui.until(lambda: "ACLs  3 of 4" in ui.text)
 
 
 @pytest.mark.parametrize(

@@ -75,7 +75,7 @@ class AccessView(TableView, Generic[T]):
         name = TextRun(self.TITLE, Tone.TITLE)
         if self.reader.value is None:
             return (name,)
-        counts = f"  {number(self.table.model.count)} of {number(len(self.reader.value))}"
+        counts = f"  {number(self.table.listed_rows.count)} of {number(len(self.reader.value))}"
         return (name, TextRun(counts, Tone.MUTED))
 
     def faults(self) -> Sequence[ReadFailure]:

@@ -194,7 +194,7 @@ class ConnectorListView(DetailedTableView):
         connectors = self.state.connectors.connectors
         if connectors is None:
             return (name,)
-        shown = f"  {number(self.table.model.count)} of {number(len(connectors))}"
+        shown = f"  {number(self.table.listed_rows.count)} of {number(len(connectors))}"
         return (name, TextRun(shown, Tone.MUTED))
 
     def faults(self) -> Sequence[ReadFailure]:

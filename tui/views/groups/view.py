@@ -221,7 +221,7 @@ class GroupListView(DetailedTableView):
         snapshot = self.state.groups
         if not snapshot.listed and not snapshot.is_listed:
             return (name, TextRun("  not loaded yet", Tone.MUTED))
-        shown = f"  {number(self.table.model.count)} of {number(len(snapshot.listed))}"
+        shown = f"  {number(self.table.listed_rows.count)} of {number(len(snapshot.listed))}"
         more = () if snapshot.is_listed else (TextRun("  loading…", Tone.MUTED),)
         return (name, TextRun(shown, Tone.MUTED), *more)
 

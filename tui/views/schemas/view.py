@@ -280,7 +280,9 @@ class SchemasView(DetailedTableView):
             return (name,)
         return (
             name,
-            TextRun(f"  {number(self.table.model.count)} of {number(len(self._cache.names))}", Tone.MUTED),
+            TextRun(
+                f"  {number(self.table.listed_rows.count)} of {number(len(self._cache.names))}", Tone.MUTED
+            ),
         )
 
     def faults(self) -> Sequence[ReadFailure]:
