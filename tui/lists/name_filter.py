@@ -146,3 +146,8 @@ class NameFilter:
             return lambda name: (search(name) is None) is inverse
         wanted = self._pattern.lower()
         return lambda name: (wanted not in name.lower()) is inverse
+
+
+def matches_fields(matches: Callable[[str], bool], *fields: str) -> bool:
+    """Return whether a row with several texts passes a filter. A negated one, which passes "", must pass them all."""
+    return (all if matches("") else any)(map(matches, fields))

@@ -82,6 +82,8 @@ async def test_acl_list_shows_principal_and_resource_and_can_be_filtered(set_res
         assert "User:alice" not in ui.text
         await go(ui, "acls !bob")
         await ui.until(lambda: "ACLs  3 of 4" in ui.text)
+        await go(ui, "acls topic:absent")
+        await ui.until(lambda: "ACLs  0 of 4" in ui.text)
 
 
 @pytest.mark.parametrize(

@@ -20,6 +20,7 @@ from ktui.adapters.acls.model import (
     quote_if_padded,
 )
 from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.tui.lists.name_filter import matches_fields
 from ktui.tui.text.access import access_label
 from ktui.tui.text.sanitise import safe
 from ktui.widgets.tables.rows import Row
@@ -71,7 +72,7 @@ class AclRows:
     ) -> None:
         """Sort the rows by resource name if `column` is "name", and otherwise keep their order."""
         matches = cache(matches)  # Many ACLs share a principal or a name.
-        self._entries = [entry for entry in entries if matches(entry.principal) or matches(entry.name)]
+        self._entries = [entry for entry in entries if matches_fields(matches, entry.principal, entry.name)]
         if column == "name":
             self._entries.sort(key=lambda entry: (entry.name, entry.kind, entry))
         if is_reversed:

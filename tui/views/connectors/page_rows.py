@@ -14,6 +14,7 @@ from ktui.adapters.connectors.offsets import SourceOffset
 from ktui.adapters.groups.snapshot import GroupsSnapshot
 from ktui.tui.cells.lag_cells import NONE
 from ktui.tui.cells.values import text_cell, time_cell
+from ktui.tui.lists.name_filter import matches_fields
 from ktui.tui.text.connector_events import NO_CAUSE
 from ktui.tui.text.formats import UNKNOWN, number
 from ktui.tui.text.sanitise import safe
@@ -81,7 +82,9 @@ def task_rows(connector: Connector, times: TimeFormatter, now: float, matches: T
         CONNECTOR_ROW_KEY, connector.state, connector.worker, connector.trace, connector.since
     )
     ordered = sorted((connector_entry, *connector.tasks), key=lambda task: (task.state != FAILED, task.id))
-    return [_task_row(task, times, now) for task in ordered if matches(task.state) or matches(task.worker)]
+    return [
+        _task_row(task, times, now) for task in ordered if matches_fields(matches, task.state, task.worker)
+    ]
 
 
 def _task_row(task: ConnectorTask, times: TimeFormatter, now: float) -> Row:

@@ -34,6 +34,7 @@ from ktui.tui.cells.offline_lag import (
     total_lag_cell,
 )
 from ktui.tui.cells.values import text_cell
+from ktui.tui.lists.name_filter import matches_fields
 from ktui.tui.text.formats import UNKNOWN, number
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.subscriptions import subscription_terms
@@ -245,7 +246,7 @@ def member_rows(members: Iterable[Member], matches: Callable[[str], bool]) -> li
     return [
         _member_row(entry)
         for entry in ordered
-        if matches(entry.client_id) or matches(entry.id) or matches(entry.host)
+        if matches_fields(matches, entry.client_id, entry.id, entry.host)
     ]
 
 
