@@ -27,7 +27,7 @@ def count(session: Session, wanted: set[str], python: Path, modes: Sequence[Mode
         if not names:
             continue
         with Process(python, session.cluster(), mode) as ktui:
-            ktui.launch(is_piped=not session.is_console)
+            ktui.launch(is_piped=not session.is_console, reads_file=session.reads_file)
             for name in names:
                 try:
                     counts[name] |= session.scenarios[name](ktui)

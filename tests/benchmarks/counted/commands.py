@@ -50,7 +50,7 @@ masks = {{ "few*" = [".card.number"] }}
 
 [profiles.schemas]
 bootstrap_servers = ["{BOOTSTRAP[1]}"]
-schemas = {{ "orders-avro" = "order.avsc", "orders-protobuf" = "order.proto" }}
+schemas = {{ "*-avro" = "order.avsc", "*-protobuf" = "order.proto" }}
 """
 
 
@@ -125,17 +125,49 @@ def print_json(ktui: Process) -> Counts:
     return counts
 
 
+def _write_config(ktui: Process) -> None:
+    config = ktui.home / ".config/ktui/config.toml"
+    config.parent.mkdir(parents=True, exist_ok=True)
+    config.write_text(_CONFIG)
+    (config.parent / "order.avsc").write_text(json.dumps(ORDER_SCHEMA))
+    (config.parent / "order.proto").write_text(ORDER_PROTO)
+
+
+def produce(topic: str, line: Callable[[int], bytes], *options: str) -> Scenario:
+    """Return a scenario that writes a line for each order to a new topic."""
+
+    def run(ktui: Process) -> Counts:
+        _write_config(ktui)
+        ktui.run("topic", "create", topic, "--partitions", "3", "--replication-factor", "1", *BOOTSTRAP)
+        for count in (1, RECORDS):  # The first run does the imports.
+            ktui.feed(b"".join(line(number) + b"\n" for number in range(count)))
+            with ktui.measure() as counts:
+                ktui.run("produce", topic, *options, "--partitioner", "murmur2", "-p", "schemas")
+        ktui.check(ktui.cluster.records(topic) == RECORDS + 1, "every record in the topic")
+        return counts
+
+    return run
+
+
+def keyed_line(number: int) -> bytes:
+    return text_key(number) + b"|" + order(number)
+
+
+def flat_order(number: int) -> bytes:
+    return b'{"id":%d,"amount":%d,"holder":"A. Customer"}' % (number, number % 997)
+
+
+def json_line(number: int) -> bytes:
+    return json.dumps({"key": text_key(number).decode(), "value": order(number).decode()}).encode()
+
+
 def print_orders(
     *options: str, topic: str = "orders", word: str = "A. Customer", count: int = RECORDS
 ) -> Scenario:
     """Return a scenario that prints records, and expects a word this many times."""
 
     def run(ktui: Process) -> Counts:
-        config = ktui.home / ".config/ktui/config.toml"
-        config.parent.mkdir(parents=True, exist_ok=True)
-        config.write_text(_CONFIG)
-        (config.parent / "order.avsc").write_text(json.dumps(ORDER_SCHEMA))
-        (config.parent / "order.proto").write_text(ORDER_PROTO)
+        _write_config(ktui)
         ktui.run("tail", topic, *options, "-p", "schemas", "--max", "1")  # This does the imports.
         counts, output = _tail(ktui, topic, *options, "-p", "schemas")
         ktui.check(output.count(word) == count, f"{count} of {word!r} in {output[:500]}")
@@ -145,9 +177,7 @@ def print_orders(
 
 
 def print_masked(topic: str, ktui: Process) -> Counts:
-    config = ktui.home / ".config/ktui/config.toml"
-    config.parent.mkdir(parents=True, exist_ok=True)
-    config.write_text(_CONFIG)
+    _write_config(ktui)
     counts, output = _tail(ktui, topic, "--json", "-p", "masked")
     ktui.check(
         output.count("A. Customer") == FEW and "4111-" not in output, "every record, and no card number"

@@ -70,8 +70,12 @@ class Process(ExitStack):
         # The console holds frames back until the terminal has reported its cursor.
         self._screen.write_process_input = self._input.append
 
-    def launch(self, *, is_piped: bool) -> None:
-        """Start the interpreter in a terminal. Only with `is_piped` does `run` return standard output."""
+    def launch(self, *, is_piped: bool, reads_file: bool = False) -> None:
+        """Start the interpreter in a terminal. Only with `is_piped` does `run` return standard output.
+
+        With `reads_file`, standard input is a file, to which `feed` appends.
+        """
+        (self.home / "input").touch()
         self._terminal, terminal = os.openpty()
         self.callback(os.close, self._terminal)
         self.callback(os.close, terminal)
@@ -88,7 +92,7 @@ class Process(ExitStack):
                     "PATH": os.environ["PATH"],
                 },
                 cwd=self.home,
-                stdin=terminal,
+                stdin=self.enter_context((self.home / "input").open("rb")) if reads_file else terminal,
                 stdout=output if is_piped else terminal,
                 stderr=terminal,
                 pass_fds=[channel.fileno()],
@@ -145,6 +149,10 @@ class Process(ExitStack):
         actual, output = self.call("ktui", *arguments), self._output.read()
         self.check(actual == code, f"exit code {code}, but got {actual} after {output[-500:]!r}")
         return output
+
+    def feed(self, data: bytes) -> None:
+        with (self.home / "input").open("ab") as file:
+            file.write(data)
 
     def press(self, *keys: str) -> None:
         for key in keys:

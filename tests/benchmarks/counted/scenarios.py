@@ -8,7 +8,8 @@ from typing import Final, NamedTuple
 
 from tests.benchmarks.counted import commands, screens
 from tests.benchmarks.counted.brokers import BusyCluster
-from tests.benchmarks.counted.commands import command, print_orders, search
+from tests.benchmarks.counted.commands import command, print_orders, produce, search
+from tests.benchmarks.counted.logs import order
 from tests.benchmarks.counted.process import Counts, Process, Scenario
 
 
@@ -20,6 +21,7 @@ class Session(NamedTuple):
     with_instructions: int = 0
     """The number of leading scenarios that also run under valgrind, which is slow."""
     is_console: bool = False
+    reads_file: bool = False
 
 
 def workload(name: str, size: int) -> Scenario:
@@ -113,6 +115,18 @@ SESSIONS: Final = (
         },
         commands.cluster_with_records,
         with_instructions=4,
+    ),
+    Session(
+        {
+            "produce-plain": produce("plain", order),
+            "produce-keyed": produce("keyed", commands.keyed_line, "--key-separator", "|"),
+            "produce-json": produce("json", commands.json_line, "--json"),
+            "produce-avro": produce("new-avro", commands.flat_order),
+            "produce-protobuf": produce("new-protobuf", commands.flat_order),
+        },
+        commands.cluster_with_records,
+        with_instructions=2,
+        reads_file=True,
     ),
     Session(
         {"backup": commands.back_up, "restore": commands.restore},

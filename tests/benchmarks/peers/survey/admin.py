@@ -16,6 +16,7 @@ from tests.support.clients.independent import wait_until
 UNTIMED: Final = {
     "connector": "a Connect worker does the work",
     "mirror": "it needs MirrorMaker and a second cluster",
+    "topic diff": "it needs a second cluster",
     "sandbox": "the servers do the work",
     **dict.fromkeys(("watch", "serve", "record", "events", "demo"), "it runs until it is stopped"),
     **dict.fromkeys(("help", "completion", "profile"), "it does not depend on the cluster"),
@@ -146,7 +147,6 @@ ROWS: Final[dict[str, Callable[[Lab, Size], Row]]] = {
     "topic traffic": command("topic traffic {topics} --since 1h --json", _every_topic),
     "topic review": command("topic review", r"\d topics reviewed"),
     "topic producers": command("topic producers app-0001", r"(?i)producer"),
-    "topic diff": command("topic diff --source schemas --target masks", "(?i)topics"),
     "topic alter": command("topic alter app-0001 --partitions 5 --dry-run", _WOULD),
     "topic delete-records": command("topic delete-records app-0001 --before now --dry-run", _WOULD),
     "topic create": create_topics,

@@ -31,7 +31,7 @@ class Step(NamedTuple):
 def steps(size: Size) -> Iterator[Step]:
     last = app_topics(size)[-1]
     yield Step("overview", "", r"Consumer groups +[\d,]+")
-    yield from _table("topics", r"Topics +\d.*▌", last, rf"Topics +1 of.*{last}")
+    yield from _table("topics", r"Topics +\d+ .*NAME +PART.*▌", last, rf"Topics +1 of.*{last}")
     yield from _table("partitions", r"Partitions +[\d,]+ of.*app-0", last, r"Partitions +4 of")
     yield from _table("groups", r"g-\d+ +no consumers +\S+ +\d", "g-0099", r"Groups +1 of")
     yield from _table("acls", r"ACLs +[\d,]+ of.*User:", "app-0049", r"ACLs +10 of")
