@@ -6,7 +6,7 @@ import asyncio
 import contextlib
 import copy
 import time
-from collections.abc import Awaitable, Callable, Iterator, Sequence
+from collections.abc import Awaitable, Callable, Iterable, Iterator, Sequence
 from dataclasses import field, replace
 from functools import partial
 from pathlib import Path
@@ -27,6 +27,7 @@ from ktui.adapters.changes.guard import (
 )
 from ktui.adapters.changes.harms import (
     Harm,
+    HarmCheck,
     found_harms,
     harm_confirmation,
     unconfirmed_harms,
@@ -58,6 +59,7 @@ from ktui.adapters.changes.shell import (
     format_rollback_command,
     with_confirmation,
 )
+from ktui.adapters.changes.topics.bulk import TOPICS_PER_BATCH
 from ktui.adapters.changes.topics.definition import save_definition
 from ktui.adapters.changes.user_sources import shared_user_sources
 from ktui.adapters.changes.waiting import WaitPolicy
@@ -69,7 +71,7 @@ from ktui.adapters.client.connections.guarded_profiles import added_safeguards, 
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.client.requests.config_reader import check_outage_early
 from ktui.adapters.cluster.model import ClusterSnapshot, Mode
-from ktui.adapters.common.concurrency import gather_all, gather_pair, in_background
+from ktui.adapters.common.concurrency import gather_in_batches, gather_pair, in_background
 from ktui.adapters.common.errors import (
     AdapterError,
     AuthorizationError,
@@ -417,7 +419,7 @@ class ChangeExecutor:
 
         def message() -> str:
             with self._working():  # The exit paths call this from other tasks.
-                return operation.interruption_message(plan.change, stages.stage)
+                return stages.interruption_message(plan)
 
         title = f"{plan.operation.replace('-', ' ').capitalize()}: {plan.subject.text}"
         last_attempt = self._last_attempt(plan.operation, plan.cluster_id, plan.subject)
@@ -488,7 +490,7 @@ class ChangeExecutor:
         if rechecks_harms or not OPERATIONS_BY_NAME[plan.operation].overlaps_checks:
             await self._check_guards(plan, typed)
             # Measuring can take seconds, which would outdate the preconditions.
-            measured = await self._measure_harms(plan) if rechecks_harms else ()
+            measured = await self._measure_harms(plan.harm_checks) if rechecks_harms else ()
             await self._recheck(plan)
             self._check_harms(plan, measured)
             return
@@ -508,9 +510,11 @@ class ChangeExecutor:
         confirmation = _required_confirmation(plan.change, plan.harms)
         check_confirmation(operation.subject(plan.change), operation.done, confirmation, typed)
 
-    async def _measure_harms(self, plan: ChangePlan) -> Sequence[Harm]:
+    async def _measure_harms(self, checks: Iterable[HarmCheck]) -> Sequence[Harm]:
         with optional_reads_timeout(self._target.timeout_s):
-            results = await gather_all(check.measure(self.admin) for check in plan.harm_checks)
+            results = await gather_in_batches(
+                (check.measure(self.admin) for check in checks), TOPICS_PER_BATCH
+            )
         return [harm for harms in results for harm in harms]
 
     def _check_harms(self, plan: ChangePlan, measured: Sequence[Harm]) -> None:
@@ -532,14 +536,17 @@ class ChangeExecutor:
         except WrongClusterError as error:
             raise wrong_cluster_refusal(error, operation.not_done_text(plan.change)) from error
 
-    async def _recheck_topic(self, plan: ChangePlan, topic: str) -> None:
-        """Repeat the checks for one topic after a wait, which outdates advisory facts as a prompt does.
+    async def _recheck_topics(self, plan: ChangePlan, *topics: str) -> None:
+        """Repeat the checks for some topics after a wait, which outdates advisory facts as a prompt does.
 
         The change may have deleted its other topics by now.
         """
         await self._check_guards(plan, plan.confirmation.expected)
-        self._check_harms(plan, await self._measure_harms(plan))
-        facts = (one for one in plan.preconditions if one.topic in (None, topic))
+        wanted = {None, *topics}
+        self._check_harms(
+            plan, await self._measure_harms(one for one in plan.harm_checks if one.topic in wanted)
+        )
+        facts = (one for one in plan.preconditions if one.topic in wanted)
         with optional_reads_timeout(self._target.timeout_s):
             await verify_all(self.admin, facts)
 
@@ -569,10 +576,11 @@ class ChangeExecutor:
         """
         operation = OPERATIONS_BY_NAME[plan.operation]
         limit_s = self._target.timeout_s if self._target.is_timeout_typed else DEFAULT_LIMIT_S
-        quota = QuotaWait(limit_s, partial(self._recheck_topic, plan), stages.hear)
+        recheck = partial(self._recheck_topics, plan)
+        quota = QuotaWait(limit_s, recheck, stages.hear)
         late = LateHarms(self._audit, intent, partial(_required_confirmation, plan.change))
         context = ApplyContext(
-            self.admin, self._wait_policy, self._target.timeout_s, stages.hear, quota, late
+            self.admin, self._wait_policy, self._target.timeout_s, stages.hear, quota, late, recheck
         )
         result, detail = "unknown", "ktui exited before the outcome was known"
         audit_note: str | None = None
@@ -595,7 +603,7 @@ class ChangeExecutor:
             raise
         except asyncio.CancelledError:
             result = "not sent" if stages.stage is ChangeStage.CHECKING else result
-            detail = operation.interruption_message(plan.change, stages.stage)
+            detail = stages.interruption_message(plan)
             raise
         finally:
             audit_note = self._audit.write_result(late.intent, result, detail)
@@ -629,11 +637,19 @@ class _StageTracker:
         self._report = report
         self.stage = ChangeStage.CHECKING
         self.work: RunningWork | None = None
+        self._if_interrupted: Callable[[], str] | None = None
+
+    def interruption_message(self, plan: ChangePlan) -> str:
+        """Return what is known about the change if ktui is interrupted now."""
+        if self._if_interrupted is not None and self.stage is not ChangeStage.CHECKING:
+            return self._if_interrupted()
+        return OPERATIONS_BY_NAME[plan.operation].interruption_message(plan.change, self.stage)
 
     def hear(self, progress: ChangeProgress) -> None:
         """Record the stage and forward the progress report."""
         if self.stage is not ChangeStage.LOST:
             self.stage = progress.stage
+        self._if_interrupted = progress.if_interrupted or self._if_interrupted
         if self.work is not None:
             self.work.progress = progress.sentence
         self._report(progress)

@@ -82,6 +82,8 @@ class HarmCheck:
 
     found: tuple[Harm, ...]
     measure: Callable[[AdminClient], Awaitable[Iterable[Harm]]] = field(compare=False, repr=False)
+    topic: str | None = None
+    """In a change that sends its topics in several requests, the topic that the check is about."""
 
     @staticmethod
     def settled(found: tuple[Harm, ...]) -> HarmCheck:

@@ -82,10 +82,14 @@ class ApplyContext:
     report: ReportProgress
     quota: QuotaWait = field(default_factory=QuotaWait)
     late_harms: LateHarms | None = None
+    recheck_topics: Callable[..., Awaitable[None]] | None = None
+    """Repeats the guards, harms and preconditions of the topics that it is given. Raises AdapterError."""
 
-    def report_sent(self, plan: ChangePlan) -> None:
+    def report_sent(self, plan: ChangePlan, if_interrupted: Callable[[], str] | None = None) -> None:
         """Report that the request is being sent to the plan's receiver."""
-        self.report(ChangeProgress(ChangeStage.SENT, f"Sent to {plan.receiver}."))
+        self.report(
+            ChangeProgress(ChangeStage.SENT, f"Sent to {plan.receiver}.", if_interrupted=if_interrupted)
+        )
 
     def report_waiting(self, sentence: str) -> None:
         """Report that the change was accepted and has not finished yet."""

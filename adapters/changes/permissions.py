@@ -11,7 +11,7 @@ from ktui.adapters.changes.change import PermissionRequirement, ResourcePermissi
 from ktui.adapters.changes.concurrent_reads import best_effort_each
 from ktui.adapters.changes.guard import GuardName, GuardRefusal
 from ktui.adapters.changes.optional_reads import best_effort, unknown_to_none
-from ktui.adapters.changes.topics.bulk import MAX_BULK_TOPICS
+from ktui.adapters.changes.topics.bulk import TOPICS_PER_BATCH
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.protocol.error_codes import ErrorCode
@@ -38,7 +38,7 @@ async def missing_permissions(
     resources = {(permission.kind, permission.name) for need in needs for permission in need.any_of}
     granted = await _fetch_authorized_operations(admin, resources)
     unmet = [need for need in needs if all(_is_missing(permission, granted) for permission in need.any_of)]
-    rest = f", and {len(unmet) - 1:,} more permissions" if len(unmet) > MAX_BULK_TOPICS else ""
+    rest = f", and {len(unmet) - 1:,} more permissions" if len(unmet) > TOPICS_PER_BATCH else ""
     return tuple(
         GuardRefusal(
             GuardName.PERMISSION,
@@ -53,7 +53,7 @@ async def _fetch_authorized_operations(admin: AdminClient, resources: Collection
     """Return the principal's authorized operations for each resource, with None where they are unknown."""
     topics = [name for kind, name in resources if kind is SubjectKind.TOPIC]
     granted: _Granted = {}
-    if len(topics) > MAX_BULK_TOPICS:
+    if len(topics) > TOPICS_PER_BATCH:
         found = unknown_to_none(await best_effort(_fetch_topic_operations(admin, topics))) or {}
         granted = {(SubjectKind.TOPIC, name): found.get(name) for name in topics}
     ordered = [resource for resource in resources if resource not in granted]

@@ -191,3 +191,5 @@ class ChangeProgress:
     sentence: str
     cancel_wait: Callable[[], object] | None = field(default=None, compare=False, repr=False)
     """Set while a throttled request waits to be resent. Any thread may call it, and the request is then refused."""
+    if_interrupted: Callable[[], str] | None = field(default=None, compare=False, repr=False)
+    """Returns the message for an interruption from now on, if the operation knows more than the stage says."""

@@ -13,6 +13,7 @@ from typing import Any, Generic, TypeVar
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.guard import GuardName, GuardRefusal
 from ktui.adapters.changes.optional_reads import UNKNOWN, Unknown, best_effort
+from ktui.adapters.changes.topics.bulk import TOPICS_PER_BATCH
 from ktui.adapters.common.errors import AdapterError, GuardError, RequestError, WrongClusterError
 from ktui.adapters.common.request_errors import PreconditionError
 from ktui.frozen import frozen
@@ -39,7 +40,7 @@ class Precondition(Generic[T]):
     is_in_recheck: bool = False
     """Whether `Operation.recheck` verifies the fact. The executor verifies all others."""
     topic: str | None = None
-    """In a change that sends one request per topic, the topic that the fact is about."""
+    """In a change that sends its topics in several requests, the topic that the fact is about."""
 
     async def observed(self, admin: AdminClient) -> Precondition[T]:
         """Return the precondition with its value, reading it only if the plan has not."""
@@ -87,8 +88,10 @@ async def verify_all(admin: AdminClient, preconditions: Preconditions) -> None:
     """Raise the first refusal. Preconditions are verified in order, and those that share a name concurrently."""
     pending = list(preconditions)
     for name in dict.fromkeys(each.name for each in pending):
-        checks = [each.verify(admin) for each in pending if each.name == name]
-        if len(checks) == 1:  # Without a task, its request leaves together with those of the caller.
-            await checks.pop()
-        for error in filter(None, await asyncio.gather(*checks, return_exceptions=True)):
-            raise error
+        named = [each for each in pending if each.name == name]
+        if len(named) == 1:  # Without a task, its request leaves together with those of the caller.
+            await named.pop().verify(admin)
+        for start in range(0, len(named), TOPICS_PER_BATCH):
+            checks = (each.verify(admin) for each in named[start : start + TOPICS_PER_BATCH])
+            for error in filter(None, await asyncio.gather(*checks, return_exceptions=True)):
+                raise error

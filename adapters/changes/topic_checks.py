@@ -15,6 +15,7 @@ from ktui.adapters.cluster.topic_ids import topic_id_text
 from ktui.adapters.cluster.topic_names import impossible_name_error
 from ktui.adapters.common.errors import AuthorizationError, ConfigError, RequestError
 from ktui.adapters.common.request_errors import kafka_error
+from ktui.adapters.common.topic_patterns import is_pattern
 
 _PROPAGATION_WAIT: Final = WaitPolicy(wait_s=10.0)
 """The wait for all brokers to learn of a new topic, which takes longer just after a controller change."""
@@ -30,6 +31,8 @@ def require_valid_name(name: str) -> None:
         return
     if any(symbol in name for symbol in "*?,|[]()^$+ "):
         text += " Patterns and lists are not expanded. Name each topic separately."
+    if is_pattern(name):
+        text += " To delete topics or change their configs by pattern, use --match."
     raise ConfigError(text)
 
 

@@ -5,16 +5,46 @@ from __future__ import annotations
 from collections.abc import Iterator
 from contextlib import contextmanager
 from contextvars import ContextVar
+from typing import Final, NamedTuple
 
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.known_groups import remembering_groups
 from ktui.adapters.changes.operation import PlanContext
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.polling.scope import Scope
+from ktui.adapters.topic_users.groups import MAX_TOPICS_TO_FIND, SharedGroupScan
 from ktui.adapters.topic_users.sources import UserSources
 
 _PLANNING: ContextVar[tuple[PlanContext, Scope, list[UserSources]]] = ContextVar("_PLANNING")
 _SHARED: ContextVar[list[UserSources]] = ContextVar("_SHARED")
+_MAX_CHECK_AGE_S: Final = 1.0
+"""How long one scan serves the checks just before deletions. A wait for a quota is never shorter."""
+
+
+class GroupScans(NamedTuple):
+    """The scans that the topics of a change share. None means that each topic scans for its own groups."""
+
+    for_plans: SharedGroupScan | None = None
+    for_checks: SharedGroupScan | None = None
+
+
+_GROUP_SCANS: ContextVar[GroupScans] = ContextVar("_GROUP_SCANS")
+
+
+@contextmanager
+def sharing_group_scans(topic_count: int) -> Iterator[None]:
+    """Make the plans in the block, and later their checks, scan the groups together if they are for many topics."""
+    is_cheaper = topic_count > MAX_TOPICS_TO_FIND
+    scans = GroupScans(SharedGroupScan(), SharedGroupScan(_MAX_CHECK_AGE_S)) if is_cheaper else GroupScans()
+    token = _GROUP_SCANS.set(scans)
+    try:
+        yield
+    finally:
+        _GROUP_SCANS.reset(token)
+
+
+def group_scans() -> GroupScans:
+    return _GROUP_SCANS.get(GroupScans())
 
 
 @contextmanager

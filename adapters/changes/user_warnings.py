@@ -8,7 +8,7 @@ from typing import Final
 
 from ktui.adapters.changes.operation import PlanContext
 from ktui.adapters.changes.optional_reads import optional_timeout_s
-from ktui.adapters.changes.user_sources import user_sources
+from ktui.adapters.changes.user_sources import group_scans, user_sources
 from ktui.adapters.client.types import OffsetRange, TopicDescription
 from ktui.adapters.cluster.mirror_topics import MirrorLog
 from ktui.adapters.common.formats import counted, first_few, plural
@@ -44,6 +44,7 @@ async def search_users(
     search = UserSearch(
         user_sources(context.admin, context.target), {topic.name: len(topic.partitions)}, checks
     )
+    search.groups.shared = group_scans().for_plans
     await search.run(list(context.identity.brokers), within_s=optional_timeout_s())
     return search
 

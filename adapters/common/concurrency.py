@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Awaitable, Iterable, Iterator
 from contextlib import contextmanager
+from itertools import islice
 from typing import Any, TypeVar
 
 T = TypeVar("T")
@@ -19,6 +20,15 @@ async def gather_all(work: Iterable[Awaitable[T]]) -> list[T]:
     finally:
         for task in tasks:
             task.cancel()
+
+
+async def gather_in_batches(work: Iterable[Awaitable[T]], size: int) -> list[T]:
+    """Return what `gather_all` does, running at most `size` at a time. Pass a generator, which is consumed lazily."""
+    pending = iter(work)
+    results: list[T] = []
+    while batch := await gather_all(islice(pending, size)):
+        results += batch
+    return results
 
 
 async def gather_pair(first: Awaitable[T], second: Awaitable[U]) -> tuple[T, U]:

@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from functools import partial
+from math import inf
 from typing import Final, NamedTuple
 
 from ktui.adapters.client.client import KafkaClient
@@ -26,10 +27,11 @@ from ktui.adapters.groups.reading import (
 from ktui.adapters.groups.requests.topologies import describe_topologies
 from ktui.adapters.groups.topology import Topology
 from ktui.adapters.topic_users.model import Check, Gap
+from ktui.adapters.topic_users.sources import TIMED_OUT
 
 _MAX_DESCRIBED_GROUPS: Final = 50
 """The maximum number of groups described per coordinator and topic. Groups with members come first."""
-_MAX_TOPICS_TO_FIND: Final = 10
+MAX_TOPICS_TO_FIND: Final = 10
 """With more topics, all groups are read whole, because finding the consumers names every partition for each group."""
 _MAX_GROUPS_READ_WHOLE: Final = 250
 """The most groups of one coordinator that are read without first finding the consumers among them.
@@ -60,6 +62,36 @@ def topics_of(report: GroupReport) -> dict[str, GroupUse]:
     }
 
 
+class SharedGroupScan:
+    """A scan of all groups that answers the scans of many topics, until it is older than `max_age_s`."""
+
+    def __init__(self, max_age_s: float = inf) -> None:
+        self._max_age_s = max_age_s
+        self._lock = asyncio.Lock()
+        self._scan: GroupScan | None = None
+        self._ended_at = 0.0
+        self._groups_by_topic: dict[str, list[str]] = {}
+
+    async def answer(self, part: GroupScan, client: KafkaClient, brokers: Sequence[int]) -> None:
+        """Give `part` its result, scanning first if that is due. A scan that was given up counts, with its gaps."""
+        now = asyncio.get_running_loop().time
+        async with self._lock:
+            if self._scan is not None and now() - self._ended_at < self._max_age_s:
+                part.adopt(self._scan, self._groups_by_topic)
+                return
+            self._scan = GroupScan(client, {})
+            self._scan.reads_all = True
+            try:
+                await self._scan.run(brokers)
+            finally:
+                self._ended_at = now()
+                self._groups_by_topic = {}
+                for name, report in self._scan.others.items():
+                    for topic in topics_of(report):
+                        self._groups_by_topic.setdefault(topic, []).append(name)
+                part.adopt(self._scan, self._groups_by_topic)
+
+
 class GroupScan:
     """One pass over the groups of all coordinators. Its attributes hold what it has found, even if it is cancelled."""
 
@@ -72,6 +104,9 @@ class GroupScan:
         self._max_groups = max_groups
         self.saves_round_trips = False
         """Whether to read more groups than necessary where that saves a round trip."""
+        self.reads_all = len(partitions) > MAX_TOPICS_TO_FIND
+        self.shared: SharedGroupScan | None = None
+        """The scan to take the result from, instead of sending requests."""
         self.listings: dict[str, GroupListing] = {}
         self.reports: dict[str, GroupReport] = {}
         """The groups that consume any of the topics."""
@@ -96,10 +131,24 @@ class GroupScan:
 
     async def run(self, brokers: Sequence[int]) -> None:
         """Scan the brokers concurrently. A broker that fails affects only its own groups."""
-        if brokers or self.omission is None:  # Otherwise the caller has skipped the scan, and has said why.
+        if self.shared is not None:
+            self.omission = TIMED_OUT  # This stays if the wait for the shared scan is cancelled.
+            await self.shared.answer(self, self._client, brokers)
+        elif brokers or self.omission is None:  # Otherwise the caller has skipped the scan, and has said why.
             self._directory = GroupDirectory(self._client, brokers)
             await self._directory.read(self._scan_broker)
         self.is_done.set()
+
+    def adopt(self, whole: GroupScan, groups_by_topic: Mapping[str, Sequence[str]]) -> None:
+        """Take the result for this scan's topics from one that has read all groups."""
+        self._directory = whole._directory
+        self.listings = whole.listings
+        self.topologies = whole.topologies
+        self.others = whole.others
+        self.omission = whole.omission
+        names = (name for topic in self._partitions for name in groups_by_topic.get(topic, ()))
+        self.reports = {name: whole.others[name] for name in names}
+        self._note(next((one.reason for one in self.reports.values() if one.seen is None), None))
 
     async def describe(self, names: Iterable[str]) -> None:
         """Read those of the listed groups that may have members and are not known yet. Raises AdapterError."""
@@ -149,8 +198,7 @@ class GroupScan:
                 + suggest("group", "list", "--lag")
             )
             return
-        has_many_topics = len(self._partitions) > _MAX_TOPICS_TO_FIND
-        if has_many_topics or (self.saves_round_trips and len(groups) <= _MAX_GROUPS_READ_WHOLE):
+        if self.reads_all or (self.saves_round_trips and len(groups) <= _MAX_GROUPS_READ_WHOLE):
             by_type = ([one for one in groups if one.type is kind] for kind in GroupType)
             await gather_all(
                 self._read_whole(link, batch)

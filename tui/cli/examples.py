@@ -85,6 +85,7 @@ EXAMPLES: Final[Mapping[str, tuple[str, ...]]] = {
     "topic delete": (
         "ktui topic delete old-orders -p dev",
         "ktui topic delete old-orders --backup backups -p dev",
+        "ktui topic delete --match 'tmp.loadtest.*' -p dev",
         "# In a script, confirm with an option instead of at the prompt",
         "ktui topic delete old-orders --confirm old-orders -p dev",
     ),
@@ -206,6 +207,7 @@ EXAMPLES: Final[Mapping[str, tuple[str, ...]]] = {
     ),
     "config set": (
         "ktui config set retention.ms=7d --topic orders -p dev",
+        "ktui config set retention.ms=30d --match 'finance.*' -p dev",
         "ktui config set log.cleaner.threads=2 --broker-defaults -p dev",
         "ktui config set share.auto.offset.reset=earliest --group workers -p dev",
     ),

@@ -16,7 +16,7 @@ from ktui.adapters.changes.groups.reset_change import ResetOffsets
 from ktui.adapters.changes.outdated_plans import as_reviewed
 from ktui.adapters.changes.plan import ChangeOutcome, ChangePlan, ChangeProgress, ChangeStage
 from ktui.adapters.changes.registry import operation_for
-from ktui.adapters.changes.topics.bulk import MAX_BULK_TOPICS
+from ktui.adapters.changes.topics.bulk import TOPICS_PER_BATCH
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.common.concurrency import shielded
 from ktui.adapters.common.errors import AdapterError, RequestError
@@ -94,7 +94,7 @@ class ChangeDialog(ConfirmName):
         """
         subject, confirmation = self._describe(change)
         self._subject = subject.text
-        names = (line(safe(", ".join(subject.names[:MAX_BULK_TOPICS]))),) if len(subject.names) > 1 else ()
+        names = (line(safe(", ".join(subject.names[:TOPICS_PER_BATCH]))),) if len(subject.names) > 1 else ()
         settings = state.settings
         suffix = ", including leading and trailing spaces:" if confirmation.has_surrounding_spaces else ":"
         super().__init__(

@@ -20,6 +20,7 @@ from ktui.adapters.changes.optional_reads import UNKNOWN, Unknown, best_effort, 
 from ktui.adapters.changes.outdated_plans import outdated_plan_error
 from ktui.adapters.changes.preconditions import Precondition, Preconditions
 from ktui.adapters.changes.topics.offset_ranges import fetch_offset_ranges
+from ktui.adapters.changes.user_sources import group_scans
 from ktui.adapters.changes.user_warnings import (
     record_deletion_warnings,
     search_users,
@@ -31,7 +32,7 @@ from ktui.adapters.common.formats import counted, first_few, plural
 from ktui.adapters.groups.model import Member
 from ktui.adapters.groups.reading import GroupReport
 from ktui.adapters.groups.uncommitted import may_hold_records
-from ktui.adapters.topic_users.groups import GroupScan
+from ktui.adapters.topic_users.groups import GroupScan, SharedGroupScan
 from ktui.adapters.topic_users.model import Check
 from ktui.adapters.topic_users.search import UserSearch
 from ktui.frozen import frozen
@@ -88,13 +89,17 @@ class _Search:
 
 
 async def find_consuming_groups(
-    admin: AdminClient, topic: TopicDescription, *, needs_all: bool = False
+    admin: AdminClient,
+    topic: TopicDescription,
+    *,
+    needs_all: bool = False,
+    shared: SharedGroupScan | None = None,
 ) -> tuple[ReadingGroup, ...]:
     """Return the groups that consume the topic, those with the most members first.
 
     Raises AdapterError if a broker does not respond or, with `needs_all`, if some groups may be offline.
     """
-    found = await _search(admin, topic)
+    found = await _search(admin, topic, shared)
     if needs_all and found.may_miss_coordinators:
         raise AdapterError(str(found.gap))
     return found.readers
@@ -110,9 +115,12 @@ async def read_consumers(
     return (None if found.gap and not found.readers else found.readers), found.warnings
 
 
-async def _search(admin: AdminClient, topic: TopicDescription) -> _Search:
+async def _search(
+    admin: AdminClient, topic: TopicDescription, shared: SharedGroupScan | None = None
+) -> _Search:
     """Scan all coordinators for the topic's groups. Raises AdapterError if one does not respond."""
     scan = GroupScan(admin.client, {topic.name: range(len(topic.partitions))})
+    scan.shared = shared
     await scan.run(list((await admin.identity()).brokers))
     for error in scan.errors.values():
         raise error
@@ -166,7 +174,7 @@ def _no_new(
             named = f"{plural(len(groups), 'group')} {first_few(groups, _MAX_NAMED_GROUPS)}"
             raise outdated_plan_error(f"{topic.name} has gained {what} ({named})")
 
-    read = partial(find_consuming_groups, topic=topic, needs_all=True)
+    read = partial(find_consuming_groups, topic=topic, needs_all=True, shared=group_scans().for_checks)
     fact: Precondition[Sequence[ReadingGroup]] = Precondition(
         "consumers", (), read, check, is_advisory=True, guards_records=True
     )

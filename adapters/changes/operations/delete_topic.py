@@ -28,6 +28,8 @@ from ktui.adapters.changes.refusals import AUTHORIZATION_ERROR_CODES, broker_mes
 from ktui.adapters.changes.shell import format_create_command, format_restore_command
 from ktui.adapters.changes.topic_checks import format_topic_id, require_topic, topic_recreated_error
 from ktui.adapters.changes.topic_spec import DeleteTopic
+from ktui.adapters.changes.topics.bulk import TOPICS_PER_BATCH
+from ktui.adapters.changes.topics.bulk_progress import BulkProgress
 from ktui.adapters.changes.topics.definition import TopicDefinition
 from ktui.adapters.changes.topics.last_write import fetch_last_write
 from ktui.adapters.changes.topics.offset_ranges import fetch_offset_ranges, total_offset_span
@@ -48,7 +50,7 @@ from ktui.adapters.client.time_lookup.lookup import TimeLookup
 from ktui.adapters.client.types import OffsetAndTimestamp, OffsetRange, TopicDescription
 from ktui.adapters.cluster.model import Mode
 from ktui.adapters.cluster.topic_ids import topic_id_text
-from ktui.adapters.common.concurrency import gather_all, gather_pair
+from ktui.adapters.common.concurrency import gather_in_batches, gather_pair
 from ktui.adapters.common.errors import RequestError
 from ktui.adapters.common.last_attempt import LastAttempt
 from ktui.adapters.common.shell_words import Positional
@@ -86,10 +88,7 @@ class DeleteTopicOperation(Operation[DeleteTopic]):
         return ChangeSubject.topics(change.name)
 
     def command_args(self, change: DeleteTopic) -> tuple[str, ...]:
-        override = (OVERRIDE.option,) if change.ignores_tiered_storage else ()
-        dispute = (IGNORE_DISPUTE,) if change.ignores_dispute else ()
-        options = (*override, *dispute, *backup_args(change), "--confirm", change.name)
-        return ("topic", "delete", Positional(change.name), *options)
+        return ("topic", "delete", Positional(change.name), *option_args(change), "--confirm", change.name)
 
     def kafka_command_args(self, change: DeleteTopic) -> tuple[str, ...]:
         """Return the equivalent `kafka-topics.sh` command, which deletes by name and never by ID."""
@@ -149,7 +148,9 @@ class DeleteTopicOperation(Operation[DeleteTopic]):
         return await _expecting_no_writes(context, draft, topic, ranges)
 
     async def refreshed(self, admin: AdminClient, plan: ChangePlan) -> ChangePlan:
-        current = await gather_all(_current_definition(admin, one) for one in plan.definitions)
+        current = await gather_in_batches(
+            (_current_definition(admin, one) for one in plan.definitions), TOPICS_PER_BATCH
+        )
         return replace(plan, definitions=tuple(current))
 
     def parameters(self, plan: ChangePlan, change: DeleteTopic) -> Mapping[str, object]:
@@ -279,7 +280,14 @@ def _with_backup(
     )
 
 
-def backup_args(change: DeleteTopic) -> tuple[str, ...]:
+def option_args(change: DeleteTopic) -> tuple[str, ...]:
+    """Return the options of a deletion, without its confirmation."""
+    override = (OVERRIDE.option,) if change.ignores_tiered_storage else ()
+    dispute = (IGNORE_DISPUTE,) if change.ignores_dispute else ()
+    return (*override, *dispute, *_backup_args(change))
+
+
+def _backup_args(change: DeleteTopic) -> tuple[str, ...]:
     """Return the `--backup` option of a deletion, if it has a backup."""
     override = ("--assume-compacted",) if change.assumes_compaction else ()
     return () if change.backup_directory is None else ("--backup", str(change.backup_directory), *override)
@@ -308,12 +316,18 @@ def topic_definition(topic: TopicDescription, overrides: Mapping[str, str] | Non
 
 
 async def send_deletion(
-    context: ApplyContext, change: DeleteTopic, definition: TopicDefinition, *, is_queued: bool = False
+    context: ApplyContext,
+    change: DeleteTopic,
+    definition: TopicDefinition,
+    *,
+    queue: BulkProgress | None = None,
 ) -> ChangeEvidence:
     """Send DeleteTopics for one topic, wait for it to disappear and return the evidence.
 
-    Raises RequestError if the cluster rejects the request.
+    `queue` is the progress of the bulk deletion that the topic is part of. Raises RequestError if the cluster
+    rejects the request.
     """
+    sent = set() if queue is None else queue.sent
 
     async def send() -> ChangeResult:
         # With ZooKeeper and a dead replica, every deletion times out although it is accepted.
@@ -321,12 +335,18 @@ async def send_deletion(
             min(context.timeout_s, _STALLED_TIMEOUT_S) if context.quota.is_stalled else context.timeout_s
         )
         before_retry = partial(context.quota.check_again, change.name)
-        return await context.admin.delete(change, timeout_s=timeout_s, before_retry=before_retry)
+        sent.add(change.name)
+        result = await context.admin.delete(change, timeout_s=timeout_s, before_retry=before_retry)
+        if result.code not in (0, ErrorCode.REQUEST_TIMED_OUT):
+            sent.discard(change.name)
+        return result
 
     # A deletion's backup has a stricter check. Without one, the topic must still be the same, and undisputed.
     still_same = partial(topic_to_delete, context.admin, change, is_thorough=False)
     context.quota.last_checks.setdefault(change.name, still_same)
-    result, lost = await context.await_result(context.quota.send(change.name, send, is_queued=is_queued))
+    result, lost = await context.await_result(
+        context.quota.send(change.name, send, is_queued=queue is not None)
+    )
     if result is not None and result.code:
         raise await _request_error(context.admin, change, result)
     if lost is None:

@@ -7,7 +7,7 @@ their checks. Each is checked again just before its own request, and is kept if 
 from __future__ import annotations
 
 import time
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import partial
 from typing import Final
@@ -19,8 +19,8 @@ from ktui.adapters.changes.evidence import ChangeEvidence
 from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
 from ktui.adapters.changes.operations.delete_topic import (
     DeleteTopicOperation,
-    backup_args,
     backup_parameters,
+    option_args,
     send_deletion,
     take_planned_backups,
 )
@@ -28,10 +28,19 @@ from ktui.adapters.changes.plan import ChangePlan, OutcomeState, PlanDraft, Topi
 from ktui.adapters.changes.preconditions import Precondition, Preconditions
 from ktui.adapters.changes.topic_checks import require_topic
 from ktui.adapters.changes.topic_spec import DeleteTopic
-from ktui.adapters.changes.topics.bulk import MAX_BULK_TOPICS, merged_warnings
+from ktui.adapters.changes.topics.bulk import (
+    TOPICS_PER_BATCH,
+    TOPICS_PLANNED_AT_ONCE,
+    match_args,
+    merged_warnings,
+)
+from ktui.adapters.changes.topics.bulk_progress import BulkProgress
+from ktui.adapters.changes.topics.definition import TopicDefinition
+from ktui.adapters.changes.user_sources import sharing_group_scans
 from ktui.adapters.cluster.topic_ids import topic_id_text
-from ktui.adapters.common.errors import ConfigError
-from ktui.adapters.common.formats import counted, format_size
+from ktui.adapters.common.concurrency import gather_in_batches
+from ktui.adapters.common.errors import AdapterError, ConfigError
+from ktui.adapters.common.formats import counted, format_size, plural
 from ktui.adapters.common.shell_words import Positional
 from ktui.adapters.parsing.fields import Field, Values
 from ktui.frozen import frozen
@@ -46,6 +55,8 @@ class DeleteTopics(Change):
     """A request to delete several topics."""
 
     topics: tuple[DeleteTopic, ...]
+    patterns: tuple[str, ...] = ()
+    """The patterns that selected the topics, if any did. They appear in commands, and are never expanded again."""
 
 
 class DeleteTopicsOperation(Operation[DeleteTopics]):
@@ -65,30 +76,30 @@ class DeleteTopicsOperation(Operation[DeleteTopics]):
         return DeleteTopics(tuple(map(DeleteTopic, values["topics"])))
 
     def check(self, change: DeleteTopics) -> None:
-        """Raise ConfigError if there are too few or too many topics for a bulk deletion."""
-        if not 2 <= len(change.topics) <= MAX_BULK_TOPICS:
-            raise ConfigError(
-                f"A bulk deletion requires 2 to {MAX_BULK_TOPICS} topics, not {len(change.topics)}."
-            )
+        """Raise ConfigError if there are too few topics. A pattern may match only one."""
+        if len(change.topics) < (1 if change.patterns else 2):
+            raise ConfigError(f"A bulk deletion requires at least 2 topics, not {len(change.topics)}.")
 
     def subject(self, change: DeleteTopics) -> ChangeSubject:
         return ChangeSubject.topics(*(topic.name for topic in change.topics))
 
     def confirmation(self, change: DeleteTopics) -> Confirmation:
-        return Confirmation.phrase(f"delete {len(change.topics)} topics")
+        return Confirmation.phrase(f"delete {len(change.topics)} {plural(len(change.topics), 'topic')}")
 
     def command_args(self, change: DeleteTopics) -> tuple[str, ...]:
+        if change.patterns:
+            return (*_matching_args(change), "--confirm", self.confirmation(change).expected)
         names = [topic.name for topic in change.topics]
         return (
             "topic",
             "delete",
             *map(Positional, names),
-            *backup_args(change.topics[0]),
+            *option_args(change.topics[0]),
             *(word for name in names for word in ("--confirm", name)),
         )
 
     async def plan(self, context: PlanContext, change: DeleteTopics) -> PlanDraft:
-        drafts = [await _SINGLE_OPERATION.plan(context, topic) for topic in change.topics]
+        drafts = await _plan_each(context, change.topics)
         topics = tuple(draft.change for draft in drafts if isinstance(draft.change, DeleteTopic))
         impacts = [draft.impact or TopicImpact(None, None) for draft in drafts]
         sizes = [impact.size_bytes for impact in impacts]
@@ -102,8 +113,8 @@ class DeleteTopicsOperation(Operation[DeleteTopics]):
             name for name, one in zip(names, drafts, strict=True) if one.impact and one.impact.is_internal
         )
         return PlanDraft(
-            DeleteTopics(topics),
-            request=f"DeleteTopics: {len(topics)} topics, one request each",
+            replace(change, topics=topics),
+            request=f"DeleteTopics: {counted(len(topics), 'topic')}, one request each",
             undo=f"Restore each topic from its backup in {topics[0].backup.path.parent}."
             if topics[0].backup
             else "Each topic's definition is saved, so you can recreate the topics. The records cannot be "
@@ -135,22 +146,60 @@ class DeleteTopicsOperation(Operation[DeleteTopics]):
             "partitions": None if plan.impact is None else plan.impact.partitions,
             "size_bytes": None if plan.impact is None else plan.impact.size_bytes,
             **backup_parameters(change.topics),
+            **({"match": list(change.patterns)} if change.patterns else {}),
+            **({"ignore_disputed_metadata": True} if change.topics[0].ignores_dispute else {}),
         }
 
     def preconditions(self, change: DeleteTopics) -> Preconditions:
         for one in change.topics:
-            read = partial(require_topic, name=one.name, topic_id=one.topic_id)
+            read = partial(
+                require_topic, name=one.name, topic_id=one.topic_id, allows_dispute=one.ignores_dispute
+            )
             yield Precondition("topic", one.topic_id, read, topic=one.name)
 
     async def apply(self, context: ApplyContext, plan: ChangePlan, change: DeleteTopics) -> ChangeEvidence:
         notes = await take_planned_backups(context, change.topics)
-        context.report_sent(plan)
-        deletions = {
-            topic.name: send_deletion(context, topic, definition, is_queued=True)
-            for topic, definition in zip(change.topics, plan.definitions, strict=True)
-        }
-        evidence = combine_deletions(await gather_deletions(deletions), "topics", pending=OutcomeState.QUEUED)
-        return replace(evidence, notes=(*evidence.notes, *notes))
+        progress = BulkProgress(plan.subject.names, self.done, _matching_args(change))
+        context.report_sent(plan, progress.interruption_message)
+        planned = list(zip(change.topics, plan.definitions, strict=True))
+        results: dict[str, ChangeEvidence | AdapterError] = {}
+        for start in range(0, len(planned), TOPICS_PER_BATCH):
+            batch = planned[start : start + TOPICS_PER_BATCH]
+            results |= await gather_deletions(
+                {topic.name: _delete(context, topic, definition, progress) for topic, definition in batch}
+            )
+        evidence = combine_deletions(results, plural(len(results), "topic"), pending=OutcomeState.QUEUED)
+        advice = (progress.advice(),) if change.patterns and not evidence.is_complete else ()
+        return replace(evidence, notes=(*evidence.notes, *notes, *advice))
+
+
+async def _plan_each(context: PlanContext, topics: Sequence[DeleteTopic]) -> list[PlanDraft]:
+    with sharing_group_scans(len(topics)):
+        plans = (_SINGLE_OPERATION.plan(context, topic) for topic in topics)
+        return await gather_in_batches(plans, TOPICS_PLANNED_AT_ONCE)
+
+
+async def _delete(
+    context: ApplyContext, topic: DeleteTopic, definition: TopicDefinition, progress: BulkProgress
+) -> ChangeEvidence:
+    try:
+        evidence = await send_deletion(context, topic, definition, queue=progress)
+    except AdapterError:
+        progress.sent.discard(topic.name)
+        raise
+    if evidence.is_confirmed:
+        progress.done.add(topic.name)
+    return evidence
+
+
+def _matching_args(change: DeleteTopics) -> tuple[str, ...]:
+    """Return the command that deletes whatever matches the patterns, unconfirmed, or () without patterns."""
+    return change.patterns and (
+        "topic",
+        "delete",
+        *match_args(change.patterns),
+        *option_args(change.topics[0]),
+    )
 
 
 def write_warnings(impact: TopicImpact, now: float) -> Iterator[str]:

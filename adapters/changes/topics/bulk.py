@@ -1,12 +1,19 @@
-"""The limit and the warning format for changes that apply to several topics at once."""
+"""The batch size, options and warning format for changes that apply to several topics at once."""
 
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
 from typing import Final
 
-MAX_BULK_TOPICS: Final = 50
-"""The maximum number of topics in one change. A longer list would be confirmed without being read."""
+TOPICS_PER_BATCH: Final = 50
+"""The most topics that are checked or changed at a time, so that no request times out behind the others."""
+TOPICS_PLANNED_AT_ONCE: Final = 10
+"""Each topic's plan takes about ten requests."""
+
+
+def match_args(patterns: Iterable[str]) -> tuple[str, ...]:
+    """Return the options that select topics by these patterns."""
+    return tuple(word for pattern in patterns for word in ("--match", pattern))
 
 
 def merged_warnings(topics: Sequence[str], warnings: Iterable[Sequence[str]]) -> Iterator[str]:

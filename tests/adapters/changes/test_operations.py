@@ -238,8 +238,8 @@ async def test_bulk_deletion_deletes_nothing_if_one_topic_was_recreated(stage: S
     with pytest.raises(RequestError, match="deleted and recreated in the meantime"):
         await stage.operator.apply(plan, typed="delete 2 topics")
     assert stage.admin.sent == []
-    with pytest.raises(ConfigError, match="requires 2 to 50 topics"):
-        await stage.operator.plan(DeleteTopics((DeleteTopic("orders"),) * 51))
+    with pytest.raises(ConfigError, match="requires at least 2 topics"):
+        await stage.operator.plan(DeleteTopics((DeleteTopic("orders"),)))
 
 
 async def test_plan_to_unregister_a_broker_warns_that_it_would_need_a_restart_to_rejoin(stage: Stage) -> None:

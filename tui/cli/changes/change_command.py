@@ -37,6 +37,12 @@ _SECRET_SOURCES: Final = {
 }
 
 
+def match_option(verb: str) -> click.Option:
+    """Return the option that selects the topics of a change by pattern."""
+    text = f"{verb} the topics that match this case-sensitive pattern with * and ? (repeatable)."
+    return click.Option(["--match", "patterns"], multiple=True, metavar="PATTERN", help=text)
+
+
 class ChangeCommand(StrictCommand):
     """A command that runs one change operation, with options generated from the operation's fields.
 

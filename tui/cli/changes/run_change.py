@@ -5,6 +5,7 @@ from __future__ import annotations
 import shlex
 import sys
 from collections.abc import Callable, Sequence
+from dataclasses import replace
 from typing import TYPE_CHECKING
 
 from ktui.adapters.changes.change import Change, SubjectKind
@@ -61,12 +62,13 @@ async def execute_change(
     *,
     confirmed: str | None = None,
     tells_moves: bool = False,
+    lists_first: bool = False,
     tells: Callable[[str], None] = print_change_result,
 ) -> int:
     """Plan a change unless it is already a plan, confirm it if required, apply it and return the exit code.
 
     With `tells_moves`, reassignment progress is printed. `tells` receives the success message, or the plan
-    in a dry run.
+    in a dry run. `lists_first` always prints the facts, and before the warnings, which a long list would push away.
     """
     plan = change if isinstance(change, ChangePlan) else await operator.plan(change)
     if operator.is_dry_run:
@@ -77,9 +79,11 @@ async def execute_change(
             raise
         current_report().is_validated = obstacle is None and ONE_PARTITION not in plan.warnings
         return report_dry_run([plan], tells, obstacle=obstacle)
+    if lists_first:
+        sys.stderr.writelines(f"{safe(line)}\n" for line in fit_facts(plan.facts, sys.stderr))
     for warning in plan.warnings:
         print_error(f"note: {safe(warning)}")
-    confirmation = await obtain_confirmation(plan, confirmed)
+    confirmation = await obtain_confirmation(replace(plan, facts=()) if lists_first else plan, confirmed)
     plan = as_reviewed(plan) if _has_prompt(plan, confirmed) else plan
     printer = _ProgressPrinter(tells_moves)
     return report_outcome(await operator.apply(plan, typed=confirmation, report=printer.report), tells)
@@ -303,8 +307,10 @@ def report_outcome(outcome: ChangeOutcome, report: Callable[[str], None] = print
         print_error(safe(outcome.sentence))
     for note in outcome.notes:
         print_error(f"note: {safe(note)}")
-    for path in outcome.saved_to:
-        print_error(f"note: the definition was saved to {safe(str(path))}")
+    if len(saved := outcome.saved_to) > 1:
+        print_error(f"note: {len(saved):,} definitions were saved in {safe(str(saved[0].parent))}")
+    elif saved:
+        print_error(f"note: the definition was saved to {safe(str(saved[0]))}")
     if outcome.rollback_command is not None:
         print_error(f"note: to plan a rollback, run: {safe(outcome.rollback_command)}")
     return ExitCode.DONE if is_success else ExitCode.UNKNOWN

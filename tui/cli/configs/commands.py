@@ -2,18 +2,21 @@
 
 from __future__ import annotations
 
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 import click
 
 from ktui.adapters.changes.topics.configs import config_owners_from_field
 from ktui.adapters.client.connections.config import ConnectionConfig
-from ktui.tui.cli.changes.change_command import ChangeCommand, is_given
+from ktui.tui.cli.changes.change_command import ChangeCommand, is_given, match_option
 from ktui.tui.cli.csv_output import csv_option
 from ktui.tui.cli.exits import run_command
 from ktui.tui.cli.help_pages import CommandGroup
 from ktui.tui.cli.options import connection_options, require_address
 from ktui.tui.cli.reports.gaps import allow_incomplete_option
+
+if TYPE_CHECKING:
+    from ktui.adapters.changes.operation import Operation
 
 
 @click.group(cls=CommandGroup)
@@ -85,16 +88,30 @@ def show_configs(
     )
 
 
-set_ = ChangeCommand(
+class _ConfigCommand(ChangeCommand):
+    """A config change, which can select its topics with `--match`."""
+
+    def run(self, operation: Operation[Any], target: ConnectionConfig, given: dict[str, Any]) -> None:
+        if not given["patterns"]:
+            super().run(operation, target, given)
+            return
+        from ktui.tui.cli.configs.changing import run_matching_change
+
+        run_matching_change(operation, require_address(target), given)
+
+
+set_ = _ConfigCommand(
     "set",
     "alter-configs",
     """Set topic, broker or group configs.
 
-    Configs that you omit are unchanged.
+    Configs that you omit are unchanged. With --match, ktui lists the topics that match now, and one phrase confirms
+    them all, such as 'change 60 topics'.
     """,
+    besides=(match_option("Change"),),
 )
 config.add_command(set_)
-delete = ChangeCommand(
+delete = _ConfigCommand(
     "delete",
     "alter-configs",
     "Remove overrides and revert to the inherited values.",
@@ -102,5 +119,6 @@ delete = ChangeCommand(
         "sets": (),
         "deletes": (click.Argument(["deletes"], metavar="KEY...", nargs=-1, required=True),),
     },
+    besides=(match_option("Change"),),
 )
 config.add_command(delete)

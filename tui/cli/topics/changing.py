@@ -1,4 +1,4 @@
-"""The implementation of `ktui topic delete`. Each topic is confirmed by name and deleted as a separate change."""
+"""The implementation of `ktui topic delete`. A named topic is confirmed and deleted as a separate change."""
 
 from __future__ import annotations
 
@@ -13,13 +13,13 @@ import click
 from ktui.adapters.changes.executor import ChangeExecutor
 from ktui.adapters.changes.observer import is_unapplied
 from ktui.adapters.changes.operations.delete_topic import LATE_WRITE_WARNING
-from ktui.adapters.changes.operations.delete_topics import write_warnings
+from ktui.adapters.changes.operations.delete_topics import DeleteTopics, write_warnings
 from ktui.adapters.changes.outdated_plans import as_reviewed
 from ktui.adapters.changes.plan import ChangePlan
 from ktui.adapters.changes.shell import format_restore_command
 from ktui.adapters.changes.topic_checks import TopicMissingError
 from ktui.adapters.changes.topic_spec import DeleteTopic
-from ktui.adapters.changes.user_sources import planned_together
+from ktui.adapters.changes.user_sources import planned_together, sharing_group_scans
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.topic_ids import topic_id_text
 from ktui.adapters.common.formats import counted
@@ -27,6 +27,7 @@ from ktui.adapters.live.oneshot import open_cluster
 from ktui.adapters.polling.scope import CHANGE
 from ktui.tui.cli.changes.change_command import CONFIRMED
 from ktui.tui.cli.changes.change_progress import apply_with_progress
+from ktui.tui.cli.changes.matching import change_matching_topics, parse_patterns
 from ktui.tui.cli.changes.run_change import (
     check_confirmed_names,
     prompt_line,
@@ -50,6 +51,11 @@ def run_delete_command(target: ConnectionConfig, given: dict[str, Any]) -> None:
         raise click.UsageError(
             "--ignore-disputed-metadata cannot be used with --backup, which could be incomplete."
         )
+    if given.get("patterns"):
+        _run_matching_deletion(target, given)
+        return
+    if not given["topics"]:
+        raise click.UsageError("Missing argument 'TOPIC...'. Name the topics, or use --match PATTERN.")
     run_command(
         lambda: delete_topics(
             target,
@@ -60,6 +66,34 @@ def run_delete_command(target: ConnectionConfig, given: dict[str, Any]) -> None:
             backup_directory=None if directory is None else Path(directory),
             assumes_compaction=given.get("assume_compacted", False),
             ignores_dispute=given.get("ignore_disputed_metadata", False),
+        )
+    )
+
+
+def _run_matching_deletion(target: ConnectionConfig, given: Mapping[str, Any]) -> None:
+    if given["topics"]:
+        raise click.UsageError(
+            "Specify either topics or --match, not both. Quote the pattern, so that the shell does not expand it."
+        )
+    if len(set(given[CONFIRMED])) > 1:
+        raise click.UsageError("With --match, pass --confirm once, with a phrase such as 'delete 60 topics'.")
+    patterns = parse_patterns(given["patterns"])
+    confirmed = next(iter(given[CONFIRMED]), None)
+    template = DeleteTopic(
+        "",
+        ignores_tiered_storage=given["ignore_tiered_storage"],
+        backup_directory=None if given["backup"] is None else Path(given["backup"]),
+        assumes_compaction=given["assume_compacted"],
+        ignores_dispute=given["ignore_disputed_metadata"],
+        skips_prompt=target.is_dry_run or confirmed is not None,
+    )
+
+    def build(names: Sequence[str]) -> DeleteTopics:
+        return DeleteTopics(tuple(replace(template, name=name) for name in names), patterns)
+
+    run_command(
+        lambda: change_matching_topics(
+            target, patterns, build, confirmed=confirmed, if_exists=given["if_exists"]
         )
     )
 
@@ -128,7 +162,7 @@ async def _plan_deletions(
 ) -> list[ChangePlan]:
     """Plan the deletion of each topic. Raises TopicMissingError for a missing topic, unless `if_exists` is set."""
     plans = []
-    with planned_together():
+    with planned_together(), sharing_group_scans(len(changes)):
         for change in changes:
             try:
                 plans.append(await executor.plan(change))

@@ -11,7 +11,7 @@ import click
 
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import NothingToDoError
-from ktui.tui.cli.changes.change_command import CONFIRMED, ChangeCommand
+from ktui.tui.cli.changes.change_command import CONFIRMED, ChangeCommand, match_option
 from ktui.tui.cli.csv_output import csv_option
 from ktui.tui.cli.exits import run_command
 from ktui.tui.cli.help_pages import CommandGroup
@@ -368,14 +368,18 @@ delete_topics = ChangeCommand(
 
     Confirm each topic by typing its name or passing it to --confirm. Topics are deleted by ID if the cluster
     supports topic IDs.
+
+    With --match, ktui lists the topics that match now, and one phrase confirms them all, such as 'delete 60 topics'.
     """,
     runs="topics.changing.run_delete_command",
+    in_place_of={"topics": (click.Argument(["topics"], metavar="[TOPIC]...", nargs=-1),)},
     besides=(
+        match_option("Delete"),
         click.Option(
             ["--confirm", CONFIRMED],
             multiple=True,
             metavar="NAME",
-            help="Confirm without a prompt by repeating the topic name (once per topic).",
+            help="Confirm without a prompt by repeating the topic name (once per topic), or the phrase for --match.",
         ),
         click.Option(
             ["--backup"],

@@ -8,12 +8,11 @@ from collections.abc import Awaitable, Callable, Mapping
 from typing import TYPE_CHECKING, Final, TypeVar
 
 from ktui.adapters.changes.admin import TopicDefaults
-from ktui.adapters.changes.batch import batch_or_single
+from ktui.adapters.changes.batch import MAX_BATCH_SIZE, batch_or_single
 from ktui.adapters.changes.change import Change
 from ktui.adapters.changes.executor import ChangePaths
 from ktui.adapters.changes.operations.alter_configs import build_config_change
 from ktui.adapters.changes.topic_spec import CreateTopic, to_broker_value
-from ktui.adapters.changes.topics.bulk import MAX_BULK_TOPICS
 from ktui.adapters.changes.topics.configs import ConfigOwner, read_configs
 from ktui.adapters.changes.topics.definition import newest_backup, newest_definition
 from ktui.adapters.client.connections.blocking.policy import Purpose
@@ -129,9 +128,6 @@ async def delete(app: DialogHost, chosen: Selection) -> None:
     if not names:
         app.refuse("No topic is selected.")
         return
-    if len(names) > MAX_BULK_TOPICS:
-        app.refuse(f"{len(names)} topics are marked, but at most {MAX_BULK_TOPICS} can be deleted at once.")
-        return
     state = app.state
     if len(names) == 1 and state.newest.is_loaded and state.newest.topics.get(names[0]) is None:
         app.refuse(f"Topic {names[0]} does not exist in this cluster.")
@@ -170,9 +166,9 @@ async def edit_config(app: DialogHost, chosen: Selection) -> None:
     if not owners:
         app.refuse("Select a topic, broker or group to edit its configs.")
         return
-    if len(owners) > MAX_BULK_TOPICS:
+    if len(owners) > MAX_BATCH_SIZE and owners[0].kind is not ConfigResourceType.TOPIC:
         kind = f"{owners[0].kind.name.lower()}s"
-        app.refuse(f"{len(owners)} {kind} are marked, but at most {MAX_BULK_TOPICS} can be changed at once.")
+        app.refuse(f"{len(owners)} {kind} are marked, but at most {MAX_BATCH_SIZE} can be changed at once.")
         return
     if len(keys := chosen.marked_configs) > 1:
         await show_change(app, build_config_change(owners, {}, keys), f"Reset {len(keys)} configs", "Reset")

@@ -143,7 +143,7 @@ def test_config_change_for_a_single_topic_is_not_built_as_a_bulk_change() -> Non
     assert build_config_change(OWNERS[:1], DAY) == AlterConfig(OWNERS[0], DAY)
 
 
-async def test_bulk_config_change_requires_identical_values_and_between_2_and_50_topics(
+async def test_bulk_config_change_requires_identical_values_and_several_topics(
     operator_of: Make, cluster: InMemoryCluster
 ) -> None:
     orders, payments, _ = (AlterConfig(owner, DAY) for owner in OWNERS)
@@ -151,14 +151,13 @@ async def test_bulk_config_change_requires_identical_values_and_between_2_and_50
         (orders,),
         (orders, AlterConfig(ConfigOwner.broker(1), DAY)),
         (orders, AlterConfig(payments.owner, {"retention.ms": "5"})),
-        tuple(AlterConfig(ConfigOwner.topic(str(number)), DAY) for number in range(51)),
     ):
         with pytest.raises(ConfigError):
             await operator_of().plan(AlterConfigs(invalid))
 
 
-@pytest.mark.parametrize(("count", "is_valid"), [(1, False), (2, True), (3, True), (50, True), (51, False)])
-def test_bulk_change_accepts_only_a_list_that_can_be_reviewed(count, is_valid) -> None:
+@pytest.mark.parametrize(("count", "is_valid"), [(1, False), (2, True), (3, True), (50, True), (51, True)])
+def test_bulk_change_accepts_any_list_of_several_topics(count, is_valid) -> None:
     change = AlterConfigs(tuple(AlterConfig(ConfigOwner.topic(str(number)), DAY) for number in range(count)))
     with nullcontext() if is_valid else pytest.raises(ConfigError):
         AlterConfigsOperation().check(change)
