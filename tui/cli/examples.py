@@ -202,7 +202,8 @@ EXAMPLES: Final[Mapping[str, tuple[str, ...]]] = {
     ),
     "config get": (
         "ktui config get orders -p prod",
-        "ktui config get --topic orders -p prod",
+        "ktui config get unclean.leader.election.enable --topic '*' -p prod",
+        "ktui config get --broker all -p prod",
         "ktui config get log.retention.hours --broker 1 -p prod",
     ),
     "config set": (

@@ -68,7 +68,7 @@ HINTS: Final[Mapping[str, Mapping[str, str]]] = {
         **dict.fromkeys(
             ("--filter", "--regex", "--search", "--pattern"), "Use a pattern, e.g. ktui topic list 'orders*'."
         ),
-        "--topics-with-overrides": "Use 'ktui config get --topic TOPIC' to see a topic's overrides.",
+        "--topics-with-overrides": "To list the overrides of all topics, run: ktui config get --topic '*'",
     },
     "partition list": {
         **{f"--{state}": f"Use --state {state}." for state in _PARTITION_STATES},
@@ -82,7 +82,7 @@ HINTS: Final[Mapping[str, Mapping[str, str]]] = {
     ),
     "topic describe": {
         **{flag: f"Use 'ktui topic list {flag}'." for flag in _PARTITION_FILTERS},
-        "--topics-with-overrides": "Use 'ktui config get --topic TOPIC' to see a topic's overrides.",
+        "--topics-with-overrides": "To list the overrides of all topics, run: ktui config get --topic '*'",
     },
     "topic alter": {
         "--config": "Use 'ktui config set --topic TOPIC KEY=VALUE'.",

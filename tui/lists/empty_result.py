@@ -9,7 +9,7 @@ from itertools import islice
 from typing import Final
 
 from ktui.tui.lists.matching import Matcher, has_state
-from ktui.tui.lists.query import PLAIN, STATE, Term
+from ktui.tui.lists.query import CONFIG, PLAIN, STATE, Term
 from ktui.tui.lists.state_names import suggested_states
 from ktui.tui.subject import Kind, Ref
 from ktui.tui.text.sanitise import safe
@@ -29,12 +29,17 @@ def explain_empty_result(matcher: Matcher, searched: str, kind: Kind | None) -> 
         return f"Searched {searched}." + (f" Try /{safe('*'.join(words))}" if len(terms) > 1 else "")
     if leader := _LEADER.search(matcher.query.name_filter.text):
         return f"To list a broker's leaders, type :broker {leader[1]} and then :leaders-only."
+    for term in (each for each in terms if each.qualifier == CONFIG):
+        if matcher.configs is None:
+            return "config: filters only the Topics screen."
+        if not matcher.configs.has_config(term.value):
+            return f"No topic config is named {safe(term.value.partition('=')[0])}."
     states = suggested_states(kind)
     listed = f"States include {', '.join(states)}."
     for term in (each for each in terms if each.qualifier and not each.is_negated):
         if term.qualifier == STATE and not has_state(term.value, states):
             return f"Check the spelling of is:{safe(term.value)}. {listed}"
-        if term.qualifier != STATE and not _exists(term, matcher):
+        if term.qualifier not in (STATE, CONFIG) and not _exists(term, matcher):
             return f"No known {term.qualifier} matches {safe(term.value)}."
     better = () if kind is Kind.CLUSTER else _with_state(matcher, states) or [*_with_object(matcher, kind)]
     if kind is Kind.PARTITION and not better:

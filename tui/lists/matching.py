@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Hashable, Iterable, Iterator, Sequence
 from functools import lru_cache
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
 from ktui.adapters.cluster.partition_states import State
 from ktui.adapters.cluster.partitions import Column, column
@@ -13,9 +13,12 @@ from ktui.adapters.cluster.replica_sets import lookup_replicas
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.common.steps import Steps
 from ktui.adapters.live.state_publisher import ClusterState
-from ktui.tui.lists.query import PLAIN, STATE, Query, Term
+from ktui.tui.lists.query import CONFIG, PLAIN, STATE, Query, Term
 from ktui.tui.lists.relations import NON_PREFERRED, PROBLEM, Relations, brokers_of, state_words
 from ktui.tui.subject import NO_SUBJECT, Kind, Ref, Subject, partition_subject, subject_of
+
+if TYPE_CHECKING:
+    from ktui.tui.lists.topic_configs import TopicConfigs
 
 _TOPICS: Final = (Kind.TOPIC, Kind.PARTITION)
 _NOT_SUMMARIZED: Final = state_words(State.OK, State.NOT_LOADED, State.ISR_UNKNOWN)
@@ -28,6 +31,8 @@ class Matcher:
     def __init__(self, query: Query, state: ClusterState) -> None:
         self.query = query
         self.relations = Relations(state)
+        self.configs: TopicConfigs | None = None
+        """The configs for `config:` terms. Without them, such a term matches nothing, even if it is negated."""
         self._hosts: dict[Term, set[int]] = {}
 
     @property
@@ -37,6 +42,7 @@ class Matcher:
         read = relations.readers.items() if query.uses(Kind.GROUP) else ()
         return (
             query.terms,
+            self.configs,
             relations.stalls if query.uses(STATE) else None,
             frozenset((topic, *groups) for topic, groups in read),
         )
@@ -75,6 +81,10 @@ class Matcher:
         return self._named_index(term, topic.name) is not None
 
     def _holds(self, term: Term, subject: Subject) -> bool:
+        if term.qualifier == CONFIG:
+            if self.configs is None or subject.object is None:
+                return False
+            return self.configs.meets(subject.object.name, term.value) is (not term.is_negated)
         # An unusable pattern matches nothing, and must not match everything once it is negated.
         if self._finds(term, subject) == term.is_negated or term.pattern.error is not None:
             return False

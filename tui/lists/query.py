@@ -1,4 +1,4 @@
-"""The syntax of a list filter: plain text, and the qualifiers `topic:`, `group:`, `broker:` and `is:`."""
+"""The syntax of a list filter: plain text, and the qualifiers `topic:`, `group:`, `broker:`, `is:` and `config:`."""
 
 from __future__ import annotations
 
@@ -10,12 +10,15 @@ from typing import Final
 
 from ktui.tui.lists.name_filter import NameFilter
 
-_TERM: Final = re.compile(r'(?<!\S)(!?)(topic|group|broker|is):\s*(=?)(?:"([^"]*)"?|(\S*))', re.IGNORECASE)
+_TERM: Final = re.compile(
+    r'(?<!\S)(!?)(topic|group|broker|is|config):\s*(=?)(?:"([^"]*)"?|(\S*))', re.IGNORECASE
+)
 _ENDS_IN_INDEX: Final = re.compile(r"(\S+)-([0-9]{1,9})")
 _WORD: Final = re.compile(r"\S+(?:\s+[0-9]+(?!\S))*")
 """A number belongs to the word before it, as in `broker 2`."""
 PLAIN: Final = ""
 STATE: Final = "is"
+CONFIG: Final = "config"
 
 
 @dataclass(frozen=True)

@@ -1,4 +1,5 @@
 """The `ktui config` commands.
 
-`commands.py` declares them, and `reading.py` implements `config get`.
+`commands.py` declares them. `reading.py` implements `config get` for one resource,
+and the `across_` modules for several.
 """

@@ -2,12 +2,15 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any
+from collections.abc import Callable, Coroutine, Mapping
+from functools import partial
+from typing import TYPE_CHECKING, Any, Final
 
 import click
 
 from ktui.adapters.changes.topics.configs import config_owners_from_field
 from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.topic_patterns import is_pattern
 from ktui.tui.cli.changes.change_command import ChangeCommand, is_given, match_option
 from ktui.tui.cli.csv_output import csv_option
 from ktui.tui.cli.exits import run_command
@@ -17,6 +20,20 @@ from ktui.tui.cli.reports.gaps import allow_incomplete_option
 
 if TYPE_CHECKING:
     from ktui.adapters.changes.operation import Operation
+
+_ALL_BROKERS: Final = "*"
+
+
+def _parse_brokers(
+    context: click.Context, option: click.Parameter, texts: tuple[str, ...]
+) -> tuple[int | str, ...]:
+    """Return the broker IDs, with `_ALL_BROKERS` for the word all."""
+    return tuple(
+        _ALL_BROKERS
+        if text.lower() in ("all", _ALL_BROKERS)
+        else click.IntRange(min=0)(text, option, context)
+        for text in texts
+    )
 
 
 @click.group(cls=CommandGroup)
@@ -32,8 +49,16 @@ def config() -> None:
 )
 @click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")
 @csv_option
-@click.option("--topic", metavar="TOPIC", help="Show the configs of this topic.")
-@click.option("--broker", type=click.IntRange(min=0), metavar="ID", help="Show the configs of this broker.")
+@click.option(
+    "--topic", multiple=True, metavar="TOPIC", help="Show the configs of this topic or pattern (repeatable)."
+)
+@click.option(
+    "--broker",
+    multiple=True,
+    callback=_parse_brokers,
+    metavar="ID",
+    help="Show the configs of this broker, or of 'all' (repeatable).",
+)
 @click.option("--broker-defaults", is_flag=True, help="Show the cluster-wide broker defaults.")
 @click.option("--group", metavar="GROUP", help="Show the configs of this group (Kafka 4.0 or later).")
 @allow_incomplete_option
@@ -52,40 +77,55 @@ def show_configs(
 
     Without --topic, --broker, --broker-defaults or --group, the first argument is a topic. Sensitive values are never
     shown.
-    """
-    from ktui.tui.cli.configs.reading import show_configs
 
+    Several topics, or a pattern with the wildcards * and ?, are grouped by value and source. For several brokers, only
+    the configs that differ are shown, apart from IDs, racks and addresses.
+    """
+    way, value, config_keys = _choose_owner(whose, keys)
+    has_several = way in ("topic", "broker") and _selects_several(value)
+    if has_several and is_documented:
+        raise click.UsageError("--documentation applies to one topic, broker or group.")
+    read: Callable[..., Coroutine[Any, Any, int]]
+    if has_several and way == "topic":
+        from ktui.tui.cli.configs.across_topics import show_configs_of_topics
+
+        read = partial(show_configs_of_topics, target, value)
+    elif has_several:
+        from ktui.tui.cli.configs.across_brokers import compare_brokers
+
+        read = partial(compare_brokers, target, () if _ALL_BROKERS in value else value)
+    else:
+        from ktui.tui.cli.configs.reading import show_configs
+
+        (owner,) = config_owners_from_field(way, value[0] if way == "broker" else value)
+        may_be_key = config_keys != keys and "." in keys[0]
+        read = partial(show_configs, target, owner, is_documented=is_documented, may_be_key=may_be_key)
+    require_address(target)
+    run_command(lambda: read(config_keys, is_all=is_all, as_json=as_json, as_csv=as_csv))
+
+
+def _selects_several(values: tuple[str | int, ...]) -> bool:
+    return len(values) > 1 or is_pattern(first := str(values[0])) or "," in first
+
+
+def _choose_owner(whose: Mapping[str, Any], keys: tuple[str, ...]) -> tuple[str, Any, tuple[str, ...]]:
+    """Return the option that selects the resources, its value, and the arguments that are configs."""
     selectors = [
-        (option, (value,) if option == "topic" else value)
+        (option, tuple(dict.fromkeys(value)) if isinstance(value, tuple) else value)
         for option, value in whose.items()
         if is_given(value)
     ]
-    may_be_key = False
     if keys and not selectors:
         if keys[1:] and (kind := keys[0].removesuffix("s")) in ("topic", "broker", "group"):
             raise click.UsageError(
                 f"Did you mean --{kind} {keys[1]}? For a topic named {keys[0]}, use --topic."
             )
-        may_be_key = "." in keys[0]
-        selectors, keys = [("topic", keys[:1])], keys[1:]
+        return "topic", keys[:1], keys[1:]
     if len(selectors) != 1:
         raise click.UsageError("Specify exactly one of --topic, --broker, --broker-defaults or --group.")
     if selectors[0] == ("group", ""):
         raise click.UsageError("Specify a group name.")
-    (owner,) = config_owners_from_field(*selectors[0])
-    require_address(target)
-    run_command(
-        lambda: show_configs(
-            target,
-            owner,
-            keys,
-            is_all=is_all,
-            is_documented=is_documented,
-            as_json=as_json,
-            as_csv=as_csv,
-            may_be_key=may_be_key,
-        )
-    )
+    return *selectors[0], keys
 
 
 class _ConfigCommand(ChangeCommand):

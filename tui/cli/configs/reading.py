@@ -1,4 +1,4 @@
-"""The implementation of `ktui config get`."""
+"""The implementation of `ktui config get` for one resource."""
 
 from __future__ import annotations
 
@@ -12,6 +12,7 @@ from ktui.adapters.changes.topics.configs import SECRET, ConfigOwner, read_confi
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.config_values import ConfigResourceType, ConfigSource, ConfigValue
+from ktui.adapters.common.errors import RequestError
 from ktui.adapters.common.request_errors import kafka_error
 from ktui.adapters.live.oneshot import open_cluster
 from ktui.adapters.polling.scope import BROKERS
@@ -20,14 +21,14 @@ from ktui.tui.cli.reports.printer import print_report
 from ktui.tui.cli.reports.report import ROWS, Column, Report
 from ktui.tui.text.sanitise import safe
 
+
+def value_text(config: ConfigValue) -> str:
+    return SECRET if config.is_sensitive else safe(config.value or "")
+
+
 _COLUMNS: Final[Sequence[Column[ConfigValue]]] = (
     Column("NAME", "name", lambda config: safe(config.name)),
-    Column(
-        "VALUE",
-        "value",
-        lambda config: SECRET if config.is_sensitive else safe(config.value or ""),
-        is_essential=True,
-    ),
+    Column("VALUE", "value", value_text, is_essential=True),
     Column("SOURCE", "source", lambda config: config.source.value),
 )
 _DOCUMENTATION: Final[Column[ConfigValue]] = Column(
@@ -63,21 +64,24 @@ async def show_configs(
     ]
     missing = [key for key in keys if key not in values]
     if missing:
-        raise kafka_error(
-            ErrorCode.INVALID_CONFIG,
-            f"{owner.text} has no config named {missing[0]}. Use --all to list its configs.",
-        )
+        raise unknown_config_error(owner.text, missing[0])
     no_overrides = f"No overrides are set on {owner.text}. Use --all to show all effective values."
     report = Report(
         rows=selected,
         gaps=(),
-        document=partial(_config_document, is_documented=is_documented),
+        document=partial(config_document, is_documented=is_documented),
         envelope=lambda: {"configs": ROWS},
         csv_columns=(*_CSV_COLUMNS, *(("documentation",) if is_documented else ())),
         columns=(*_COLUMNS, *((_DOCUMENTATION,) if is_documented else ())),
         text=None if selected else lambda: [fit_text(safe(no_overrides))],
     )
     return print_report(report, as_json=as_json, as_csv=as_csv)
+
+
+def unknown_config_error(owner: str, key: str) -> RequestError:
+    return kafka_error(
+        ErrorCode.INVALID_CONFIG, f"{owner} has no config named {key}. Use --all to list its configs."
+    )
 
 
 async def _require_topic(admin: AdminClient, name: str, *, may_be_key: bool) -> None:
@@ -106,7 +110,7 @@ def _should_show(value: ConfigValue, owner: ConfigOwner, keys: Sequence[str], *,
     return is_single_broker and value.source in (ConfigSource.BROKER_DEFAULT, ConfigSource.STATIC)
 
 
-def _config_document(value: ConfigValue, *, is_documented: bool) -> dict[str, object]:
+def config_document(value: ConfigValue, *, is_documented: bool = False) -> dict[str, object]:
     """Return a config as a JSON object, with a sensitive value as null."""
     entry: dict[str, object] = {
         "name": value.name,

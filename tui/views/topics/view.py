@@ -25,9 +25,11 @@ from ktui.tui.cells.rate_sparklines import past_start, span_s, with_span
 from ktui.tui.cells.rates import RATE, SHARED_SCALE_TOPICS
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.lists.cached_order import CachedOrder
+from ktui.tui.lists.matching import Matcher
 from ktui.tui.lists.offline_traffic import find_interrupted_topics
 from ktui.tui.lists.ordering import LIMIT, KeyOrder
 from ktui.tui.lists.partition_name import named_partition
+from ktui.tui.lists.query import CONFIG
 from ktui.tui.lists.selection import TopicSelector
 from ktui.tui.lists.topic_order import OrderedTopics, sort_topics
 from ktui.tui.subject import Kind, Subject, subject_of
@@ -41,6 +43,7 @@ from ktui.tui.views.last_writes import LastWriteReader
 from ktui.tui.views.messages import Navigate
 from ktui.tui.views.overview.traffic import recent_activity_changes
 from ktui.tui.views.topics import rows
+from ktui.tui.views.topics.config_filter import ConfigFilterReader
 from ktui.tui.views.topics.consumers import ConsumerIndex, ConsumerIndexer
 from ktui.tui.views.topics.details import TopicDetailContext, topic_lines
 from ktui.tui.views.topics.newest_records import NewestRecords
@@ -85,7 +88,7 @@ class TopicsView(DetailedTableView):
             ("tail-here", "tail the topic's records"),
             ("chart", "chart the topic's throughput"),
             ("mark", "mark several topics to change them together"),
-            ("filter", "filter by name"),
+            ("filter", "filter by name, or by config:retention.ms=-1"),
         ),
     )
     KEYS: ClassVar[Mapping[str, str]] = {
@@ -116,6 +119,7 @@ class TopicsView(DetailedTableView):
         """The number of times that a busy topic's first rate has forced a re-sort."""
         self._activity_filter: str | None = None
         """The key in `ACTIVITY_FILTERS` that limits the list, or None to list all topics."""
+        self._configs = ConfigFilterReader(state, self, self.update_view)
         self._consumers = ConsumerIndexer()
         self._last_writes = LastWriteReader(state, self, self.update_view)
         self._newest = NewestRecords(state, self, self._refresh_details)
@@ -139,6 +143,7 @@ class TopicsView(DetailedTableView):
     def _build_rows(self, *, is_complete: bool) -> Steps[RowModel]:
         """Build a model of the topics that pass the filters. Unless `is_complete`, a sorted one is limited."""
         snapshot = self.state.snapshot
+        self._configs.follow(is_needed=self._query.uses(CONFIG))
         if not self._has_user_sort:
             self._use_default_sort()
         readers = yield from self._consumers.update(
@@ -186,6 +191,7 @@ class TopicsView(DetailedTableView):
         if self._built_at == built_at and not self.state.rates.is_like(self._built_from[0]):
             self._refresh_details()
         self._poll_last_writes()
+        self._configs.follow(is_needed=self._query.uses(CONFIG))
         if self._update_preview_topic():
             self._newest.keep_fresh()
 
@@ -437,6 +443,15 @@ class TopicsView(DetailedTableView):
         )
         return fitting_spark_width(width, held, self.sort[0], has_counters=has_counters)
 
+    def _matcher(self) -> Matcher:
+        matcher = super()._matcher()
+        matcher.configs = self._configs.configs
+        return matcher
+
+    def filter_remark(self) -> Line:
+        gap = self._configs.gap_text()
+        return (*super().filter_remark(), *((TextRun(gap, Tone.WARN),) if gap else ()))
+
     def _topic_selector(self) -> TopicSelector | None:
         """Return the cached selector for the current filters, or None if no filter is active."""
         self._topic_matcher = self._matcher()  # The selector outlives the cluster state that it was made for.
@@ -494,6 +509,8 @@ class TopicsView(DetailedTableView):
         return tuple(runs)
 
     def empty_text(self, model: RowModel) -> str:
+        if self._query.uses(CONFIG) and self._configs.configs is None:
+            return self._configs.missing_text()
         if (
             self.state.snapshot.knows_topics
             and self._activity_filter is not None

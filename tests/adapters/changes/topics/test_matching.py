@@ -21,9 +21,10 @@ from ktui.adapters.changes.topics.configs import ConfigOwner
 from ktui.adapters.changes.topics.matching import matching_topics
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.common.errors import GuardError
-from tests.adapters.changes.operations.group_stage import Stage
+from tests.adapters.changes.operations.group_stage import Stage, stage
 from tests.support.clusters.admin_cluster import AdminCluster
 
+__all__ = ["stage"]
 NAMES = [f"tmp.{number:02}" for number in range(12)]
 DELETION = DeleteTopics(tuple(map(DeleteTopic, NAMES)), ("tmp.*",))
 

@@ -119,11 +119,13 @@ def create_topics(lab: Lab, size: Size) -> Row:
     )
 
 
-def delete_topics(lab: Lab, size: Size) -> Row:
+def delete_topics(lab: Lab, size: Size, *, matches: bool = False) -> Row:
     lab.populate(size)
     names = _temporary_topics(size)
+    named = " ".join(f"{name} --confirm {name}" for name in names)
+    matched = f"--match 'tmp-*' --confirm 'delete {len(names)} topics'"
     commands = {
-        "ktui": lab.ktui("topic delete " + " ".join(f"{name} --confirm {name}" for name in names)),
+        "ktui": lab.ktui(f"topic delete {matched if matches else named}"),
         "script": f"{lab.script} delete tmp-",
     }
     return Row(commands, partial(_eventually, lambda: not lab.topics("tmp-")), partial(lab.create, names, 1))
@@ -142,6 +144,10 @@ ROWS: Final[dict[str, Callable[[Lab, Size], Row]]] = {
     "status": command("status", "(?i)brokers", kcat="-L"),
     "doctor": command("doctor", "(?i)broker"),
     "topic list": command("topic list", _every_topic, kcat="-L"),
+    "topic list, pattern": command(
+        "topic list 'app-*' --sort partitions", _every_topic, script="topic_list app-"
+    ),
+    "partition list --sort size": command("partition list 'app-*' --sort size", _every_topic),
     "topic describe": command("topic describe app-0001", "app-0001", kcat="-L -t app-0001"),
     "topic describe, all": command("topic describe {topics}", _every_topic),
     "topic traffic": command("topic traffic {topics} --since 1h --json", _every_topic),
@@ -151,6 +157,7 @@ ROWS: Final[dict[str, Callable[[Lab, Size], Row]]] = {
     "topic delete-records": command("topic delete-records app-0001 --before now --dry-run", _WOULD),
     "topic create": create_topics,
     "topic delete": delete_topics,
+    "topic delete --match": partial(delete_topics, matches=True),
     "partition list": command("partition list", _every_topic, kcat="-L"),
     "partition elect": command("partition elect --all-topic-partitions --dry-run", "(?i)preferred"),
     "partition reassign": command("partition reassign --from-broker 2 {topic_options} --json", _every_topic),
@@ -170,6 +177,12 @@ ROWS: Final[dict[str, Callable[[Lab, Size], Row]]] = {
     "group delete": command("group delete wide --dry-run", _WOULD),
     "group delete-offsets": command("group delete-offsets wide {topic_options} --dry-run", _WOULD),
     "config get": command("config get app-0001 --all", "retention.ms"),
+    "config get, pattern": command(
+        "config get --topic 'app-*' retention.ms --json",
+        _every_topic,
+        script="topic_configs app- retention.ms",
+    ),
+    "config get --broker all": command("config get --broker all", r"log\.dirs", script="broker_configs"),
     "config set": set_configs,
     "config delete": command("config delete retention.ms --topic app-0001 --dry-run", _WOULD),
     "acl list": command("acl list", _every_user, script="acls"),

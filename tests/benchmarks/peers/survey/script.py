@@ -203,6 +203,38 @@ def acls():
         print(acl.principal, acl.name, acl.operation.name, acl.permission_type.name)
 
 
+def topic_list():
+    for name, topic in sorted(admin().list_topics().topics.items()):
+        if re.match(TOPIC, name):
+            print(name, len(topic.partitions), len(topic.partitions[0].replicas))
+
+
+def topic_configs():
+    """Group the topics by the value and source of one config or, without one, of each override."""
+    from confluent_kafka.admin import ConfigResource, ConfigSource
+
+    groups = {}
+    resources = [ConfigResource("topic", name) for name in matching_topics()]
+    for resource, configs in results(admin().describe_configs(resources)).items():
+        for entry in [configs[FORMAT]] if FORMAT else configs.values():
+            if FORMAT or entry.source == ConfigSource.DYNAMIC_TOPIC_CONFIG.value:
+                groups.setdefault((entry.name, entry.value, entry.source), []).append(resource.name)
+    for key, names in groups.items():
+        print(*key, *sorted(names))
+
+
+def broker_configs():
+    from confluent_kafka.admin import ConfigResource
+
+    futures = {}
+    for broker in sorted(admin().list_topics().brokers):
+        futures |= admin().describe_configs([ConfigResource("broker", str(broker))])
+    brokers = results(futures).values()
+    for name in sorted(next(iter(brokers))):
+        if len({*(values := [configs[name].value for configs in brokers])}) > 1:
+            print(name, *values)
+
+
 def set_retention():
     from confluent_kafka.admin import AlterConfigOpType, ConfigEntry, ConfigResource
 
