@@ -68,7 +68,7 @@ HINTS: Final[Mapping[str, Mapping[str, str]]] = {
         **dict.fromkeys(
             ("--filter", "--regex", "--search", "--pattern"), "Use a pattern, e.g. ktui topic list 'orders*'."
         ),
-        "--topics-with-overrides": "To list the overrides of all topics, run: ktui config get --topic '*'",
+        "--topics-with-overrides": "Use 'ktui config get --topic PATTERN', with a quoted * for all topics.",
     },
     "partition list": {
         **{f"--{state}": f"Use --state {state}." for state in _PARTITION_STATES},
@@ -82,7 +82,7 @@ HINTS: Final[Mapping[str, Mapping[str, str]]] = {
     ),
     "topic describe": {
         **{flag: f"Use 'ktui topic list {flag}'." for flag in _PARTITION_FILTERS},
-        "--topics-with-overrides": "To list the overrides of all topics, run: ktui config get --topic '*'",
+        "--topics-with-overrides": "Use 'ktui config get --topic PATTERN', with a quoted * for all topics.",
     },
     "topic alter": {
         "--config": "Use 'ktui config set --topic TOPIC KEY=VALUE'.",

@@ -14,6 +14,7 @@ from ktui.tui.cli.root import command_line
 
 REPLACED_FIELDS: dict[str, dict[str, Any]] = {
     "group reset": {"group": "billing"},
+    "topic create": {"name": "orders"},
     "config delete": {"sets": ()},
 }
 """Values for the fields that these commands do not take from a parameter of the same name."""
@@ -37,6 +38,8 @@ def check_values(context: click.Context) -> None:
     if command.name == "delete-records" and given["file"]:  # The file has the topics and offsets.
         return
     if isinstance(command, ChangeCommand):
+        if patterns := given.get("patterns"):  # The matching topics take the place of named ones.
+            given = {**given, "topic": patterns, "topics": patterns}
         operation = OPERATIONS_BY_NAME[command._operation]
         if not any(getattr(field, "is_secret", False) for field in operation.fields):
             parse_field_values(operation, {**REPLACED_FIELDS.get(command_path(context), {}), **given})

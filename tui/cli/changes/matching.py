@@ -8,7 +8,7 @@ import click
 
 from ktui.adapters.changes.change import Change
 from ktui.adapters.changes.topic_checks import TopicMissingError
-from ktui.adapters.changes.topics.matching import matching_topics
+from ktui.adapters.changes.topic_matching import matching_topics
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import NothingToDoError
 from ktui.adapters.common.name_selection import split_topic_lists

@@ -202,9 +202,10 @@ async def obtain_confirmation(plan: ChangePlan, confirmed: str | None) -> str | 
     if confirmed is not None:
         return confirmed
     if not is_interactive():
+        subject = f"the change to {plan.name}" if len(plan.subject.names) > 1 else plan.name
         raise GuardError(
             GuardName.NAME,
-            f"Nothing was changed: {safe(plan.name)} was not confirmed. Without a terminal, confirm "
+            f"Nothing was changed: {safe(subject)} was not confirmed. Without a terminal, confirm "
             f"with --confirm {_quoted_confirmation(plan)}.",
         )
     lines = fit_facts(plan.facts, sys.stderr)

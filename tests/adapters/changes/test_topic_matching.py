@@ -15,10 +15,10 @@ from ktui.adapters.changes.operations.alter_config import AlterConfig
 from ktui.adapters.changes.operations.alter_configs import AlterConfigs
 from ktui.adapters.changes.operations.delete_topics import DeleteTopics
 from ktui.adapters.changes.topic_checks import TopicMissingError
+from ktui.adapters.changes.topic_matching import matching_topics
 from ktui.adapters.changes.topic_spec import DeleteTopic
 from ktui.adapters.changes.topics.bulk_progress import BulkProgress
 from ktui.adapters.changes.topics.configs import ConfigOwner
-from ktui.adapters.changes.topics.matching import matching_topics
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.common.errors import GuardError
 from tests.adapters.changes.operations.group_stage import Stage, stage
