@@ -73,6 +73,7 @@ from ktui.adapters.common.errors import (
 )
 from ktui.adapters.common.steps import run_steps
 
+K = TypeVar("K")
 T = TypeVar("T")
 Send: TypeAlias = Callable[[Link], Awaitable[T]]
 """A function that sends a request over a link and returns the decoded response, like those in `requests/`."""
@@ -546,16 +547,16 @@ def _keys(partitions: Mapping[str, Sequence[int]]) -> list[TopicPartition]:
     return [(topic, index) for topic, indexes in partitions.items() for index in indexes]
 
 
-def all_values(results: Mapping[TopicPartition, T | AdapterError]) -> dict[TopicPartition, T]:
-    """Return the value of each partition, or raise the first error."""
+def all_values(results: Mapping[K, T | AdapterError]) -> dict[K, T]:
+    """Return the value of each partition or topic, or raise the first error."""
     for result in results.values():
         if isinstance(result, AdapterError):
             raise result
     return known_values(results)
 
 
-def known_values(results: Mapping[TopicPartition, T | AdapterError]) -> dict[TopicPartition, T]:
-    """Return the values, without the partitions that failed."""
+def known_values(results: Mapping[K, T | AdapterError]) -> dict[K, T]:
+    """Return the values, without the partitions or topics that failed."""
     return {key: result for key, result in results.items() if not isinstance(result, AdapterError)}
 
 
