@@ -82,7 +82,6 @@ SendToLeader: TypeAlias = Callable[
 ]
 """Like `Send`, but for the partitions that one broker leads, which are given as indexes by topic."""
 
-_LEADER_POLL_S: Final = 0.5
 _REFRESH_TIMEOUT_S: Final = 2.0
 """The timeout for Metadata after a failure. The broker that serves it may be the one that just failed."""
 _FAILOVER_S: Final = 30.0
@@ -214,13 +213,14 @@ class KafkaClient:
 
         Raises AdapterError, also if a topic does not exist.
         """
-        clock = asyncio.get_running_loop().time
-        deadline = clock() + self.timeout_s
         topics = all_values(await self.describe_topics(names))
-        while (offline := [name for name in topics if topics[name].leaderless]) and clock() < deadline:
-            await asyncio.sleep(_LEADER_POLL_S)
+        if offline := [(name, index) for name, topic in topics.items() for index in topic.leaderless]:
+            # A restarting broker is elected before it accepts connections, so only a response ends the wait.
+            retry = RetryPolicy(self.timeout_s, waits_for_leader=True)
+            send = partial(_list_offsets, at=OffsetSpec.LATEST)
+            await self.on_leaders(ApiKey.LIST_OFFSETS, offline, send, LeaderMap(topics.values()), retry=retry)
             with suppress(AdapterError):  # The other partitions can still be read.
-                topics |= known_values(await self.describe_topics(offline))
+                topics |= known_values(await self.describe_topics({name for name, _ in offline}))
         return list(topics.values())
 
     async def describe_on_all_brokers(self, name: str) -> TopicDescription | RequestError:

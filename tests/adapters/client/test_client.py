@@ -409,3 +409,14 @@ async def test_description_waits_up_to_the_timeout_for_a_leader(
     asyncio.get_running_loop().call_later(elected_after_s, setattr, log, "leader", 1)
     (topic,) = await KafkaClient(logs.pool, timeout_s=10).describe_with_leaders(["orders"])
     assert topic.leaderless == leaderless
+
+
+async def test_description_waits_for_an_elected_leader_to_accept_connections() -> None:
+    logs = LogCluster()
+    (log,) = logs.create("orders", 1)
+    log.leader = -1
+    logs.unreachable.add(1)
+    asyncio.get_running_loop().call_later(2, setattr, log, "leader", 1)
+    asyncio.get_running_loop().call_later(6, logs.unreachable.clear)
+    await KafkaClient(logs.pool, timeout_s=10).describe_with_leaders(["orders"])
+    assert not logs.unreachable
