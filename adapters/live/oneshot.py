@@ -307,6 +307,25 @@ class OpenCluster:
         newest = self.newest()
         return not newest.is_unanswered and not _missing_brokers(newest) <= _missing_brokers(snapshot)
 
+    async def with_elected_leaders(
+        self, snapshot: ClusterSnapshot, names: Collection[str]
+    ) -> ClusterSnapshot:
+        """Wait up to the timeout for the offline partitions of these topics, or of all topics, to get leaders."""
+        offline = [
+            topic.name
+            for topic in snapshot.topics
+            if topic.health.offline and (not names or topic.name in names)
+        ]
+        if not offline or snapshot.is_unanswered:
+            return snapshot
+        from ktui.adapters.client.client import KafkaClient
+
+        try:
+            await KafkaClient(self.pool, timeout_s=self.target.timeout_s).describe_with_leaders(offline)
+        except AdapterError:
+            return snapshot
+        return await self._poll_again()
+
     async def with_leader_candidates(self, snapshot: ClusterSnapshot) -> ClusterSnapshot:
         """Add the eligible leader replicas of offline partitions, which decide the order in which to start brokers."""
         with suppress(AdapterError):

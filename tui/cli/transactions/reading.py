@@ -55,7 +55,7 @@ async def list_transactions(
             for message in missing_messages("Topic", missing, [topic.name for topic in snapshot.topics]):
                 print_error(message)
             return _UNDETERMINED  # Exit code 1 would report a hanging transaction.
-        scan = await _scan(cluster, snapshot, topics)
+        scan = await _scan(cluster, await cluster.with_elected_leaders(snapshot, topics), topics)
     code = print_report(_report(scan, only_hanging=only_hanging), as_json=as_json, as_csv=as_csv)
     return ExitCode.UNHEALTHY if scan.with_status(TransactionStatus.HANGING) else code
 
