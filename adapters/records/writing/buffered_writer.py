@@ -68,7 +68,8 @@ class BufferedWriter:
         self._producer = producer
         self._topic = topic
         limit = min(largest_batch or BATCH_BYTES, segment_bytes or BATCH_BYTES)
-        self._max_batch_bytes = min(_MAX_BATCH_BYTES, int(limit * _COMPRESSED_RATIO) - _COMPRESSION_OVERHEAD)
+        usable = int(limit * _COMPRESSED_RATIO) - _COMPRESSION_OVERHEAD
+        self._max_batch_bytes = min(_MAX_BATCH_BYTES, max(1, usable))  # A batch always takes one record.
         self._batch_bytes = min(BATCH_BYTES, self._max_batch_bytes)
         self._count = len(topic.partitions)
         self._keyless = sorted({*range(self._count)} - {*topic.leaderless}) or range(self._count)

@@ -109,6 +109,14 @@ def test_producer_retries_keep_the_order_and_store_each_record_once(cluster: Clu
     assert (writer.landed, writer.line_report) == ({0: ProduceResult(30, 0, 29)}, LineReport(31))
 
 
+@pytest.mark.parametrize("limit", [100, 130])
+def test_producer_sends_single_records_to_a_topic_with_a_tiny_size_limit(
+    cluster: Cluster, limit: int
+) -> None:
+    cluster.write(cluster.writer(largest_batch=limit), record(1), record(2))
+    assert (cluster.values, len(cluster.batches)) == ([b"1", b"2"], 2)
+
+
 def test_producer_treats_a_duplicate_sequence_number_as_an_acknowledgement(cluster: Cluster) -> None:
     cluster.respond(lambda *_: with_code(ErrorCode.DUPLICATE_SEQUENCE_NUMBER))
     cluster.write(writer := cluster.writer(), record(1))
