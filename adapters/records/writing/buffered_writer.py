@@ -7,6 +7,7 @@ import random
 from collections import defaultdict, deque
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
+from math import ceil
 from typing import Final, NamedTuple
 
 from ktui.adapters.client.batches.builder import BatchBuilder
@@ -128,12 +129,17 @@ class BufferedWriter:
             return
         # The builder prepares whole columns, so it gets only a little more than fits.
         step = 2 * self._batch_bytes * len(records) // self._pending_bytes + 1
+        # Records without a key move to the next partition with each batch, however many arrived together.
+        turns = ceil(self._pending_bytes / (self._batch_bytes * len(self._pending_partitions)))
+        length = ceil(len(records) / turns)
         self._pending.clear()
         self._pending_bytes = 0
         self._pending_partitions.clear()
-        self._turn += 1
-        for partition, share in _by_partition(records, self._keyless[self._turn % len(self._keyless)]):
-            self._enqueue(partition, share, step)
+        for start in range(0, len(records), length):
+            self._turn += 1
+            keyless = self._keyless[self._turn % len(self._keyless)]
+            for partition, share in _by_partition(records[start : start + length], keyless):
+                self._enqueue(partition, share, step)
         if self._sender is None:
             self._send_next()
 

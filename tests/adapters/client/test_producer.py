@@ -25,7 +25,7 @@ from ktui.adapters.common.errors import (
 )
 from ktui.adapters.records.writing.buffered_writer import BufferedWriter
 from ktui.adapters.records.writing.line_report import LineReport
-from ktui.adapters.records.writing.new_records import NewRecord, ProduceResult
+from ktui.adapters.records.writing.new_records import NewRecord, NewRecords, ProduceResult
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.in_memory_dead_letters import InMemoryDeadLetters
 from tests.adapters.records.writing.singly import put
@@ -115,6 +115,19 @@ def test_producer_sends_single_records_to_a_topic_with_a_tiny_size_limit(
 ) -> None:
     cluster.write(cluster.writer(largest_batch=limit), record(1), record(2))
     assert (cluster.values, len(cluster.batches)) == ([b"1", b"2"], 2)
+
+
+def test_producer_spreads_records_without_a_key_that_arrive_together(cluster: Cluster) -> None:
+    writer = cluster.writer()
+    records = NewRecords.of(NewRecord(b"x" * 1_000, number=number) for number in range(1, 241))
+
+    async def write() -> None:
+        await writer.put(records, records.partitions)
+        await writer.flush()
+
+    cluster.run(write())
+    assert [writer.landed[partition].records for partition in (0, 1)] == [120, 120]
+    assert writer.line_report == LineReport(241)
 
 
 def test_producer_treats_a_duplicate_sequence_number_as_an_acknowledgement(cluster: Cluster) -> None:
