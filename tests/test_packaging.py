@@ -28,6 +28,7 @@ IMPORTED_AS = {
     "aws-msk-iam-sasl-signer-python": "aws_msk_iam_sasl_signer",
     "protobuf": "google",
     "proto-schema-parser": "proto_schema_parser",
+    "pyyaml": "yaml",
     "textual-serve": "textual_serve",
     "tomli-w": "tomli_w",
 }

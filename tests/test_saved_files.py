@@ -36,6 +36,8 @@ from ktui.adapters.records.decoding.protobuf import create_reader
 from ktui.adapters.records.decoding.schema_files import read_schema
 from ktui.adapters.schemas.difference import parse_schema_fields
 from ktui.adapters.schemas.field import SchemaField
+from ktui.adapters.topic_files.model import DeclaredTopic
+from ktui.adapters.topic_files.reading import read_topic_files
 from ktui.adapters.zookeeper.connection.zk_config import ZkConfig, read_zk_config
 from ktui.adapters.zookeeper.connection.zk_sasl import ZkSasl
 from ktui.tui.profiles.config import read_config
@@ -208,6 +210,12 @@ READERS: Final[dict[str, tuple[Callable[[Path], object], object, Callable[[Chanc
     "client.properties": (read_security, ANN, client),
     "zookeeper-client.properties": (
         read_zk_config, ZkConfig(digest=Secret("ann:hunter 2"), session_timeout_s=9.0), zookeeper
+    ),
+    "topics.yaml": (
+        lambda file: read_topic_files([str(file)]).topics,
+        {"a": DeclaredTopic("a", 3)},
+        lambda chance: "\n".join(("# für alle", "apiVersion: kafka.strimzi.io/v1", "kind: KafkaTopic", "metadata:",
+                                  "  name: a", "spec:", "  partitions: " + chance.choice(("3", "'3' ", "3\n")))),
     ),
     "jaas.conf": (jaas_as_read, ZkSasl("ann", Secret("hunter 2")), jaas),
     "password": (

@@ -13,6 +13,7 @@ class ScreenName(StrEnum):
     BROKERS = "brokers"
     QUORUM = "quorum"
     TOPICS = "topics"
+    PREFIXES = "prefixes"
     PARTITIONS = "partitions"
     PROBLEMS = "problems"
     GROUPS = "groups"

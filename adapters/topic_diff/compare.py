@@ -50,6 +50,11 @@ class Comparison(NamedTuple):
     target_configs: Mapping[str, Configs] = {}
 
 
+def is_throttle(config: str) -> bool:
+    """Return whether a config lists throttled replicas, which belong to a reassignment rather than to the topic."""
+    return config.endswith(_THROTTLE_SUFFIX)
+
+
 def select_topics(source: Side, target: Side, patterns: Sequence[str]) -> list[str]:
     """Return the topics of either cluster that match any pattern, or all topics, without Kafka's own.
 
@@ -69,12 +74,12 @@ async def compare_topics(
     shared = {name: (left, right) for name, (left, right) in found.items() if left and right}
     (left_configs, right_configs), (absent, missing) = await gather_pair(
         gather_pair(
-            _known_configs(source, list(shared), unchecked),
-            _known_configs(target, [pairs[name] for name in shared], unchecked),
+            known_configs(source, list(shared), unchecked),
+            known_configs(target, [pairs[name] for name in shared], unchecked),
         ),
         gather_pair(
-            _absent(source, [name for name, (left, _) in found.items() if not left], unchecked),
-            _absent(
+            confirmed_absent(source, [name for name, (left, _) in found.items() if not left], unchecked),
+            confirmed_absent(
                 target,
                 [pairs[name] for name, (left, right) in found.items() if left and not right],
                 unchecked,
@@ -95,7 +100,8 @@ async def compare_topics(
     return Comparison(tuple(differences), left_configs, absent, right_configs)
 
 
-async def _known_configs(side: Side, names: Sequence[str], unchecked: Unchecked) -> dict[str, Configs]:
+async def known_configs(side: Side, names: Sequence[str], unchecked: Unchecked) -> dict[str, Configs]:
+    """Return the effective configs of those topics whose configs can be read."""
     known: dict[str, Configs] = {}
     for name, configs in (await side.configs(names)).items():
         if isinstance(configs, AdapterError):
@@ -105,7 +111,7 @@ async def _known_configs(side: Side, names: Sequence[str], unchecked: Unchecked)
     return known
 
 
-async def _absent(side: Side, unlisted: Sequence[str], unchecked: Unchecked) -> set[str]:
+async def confirmed_absent(side: Side, unlisted: Sequence[str], unchecked: Unchecked) -> set[str]:
     """Return those of the unlisted topics that the cluster confirms it does not have."""
     doubts = await side.doubts_about_absence(unlisted)
     for name, reason in doubts.items():
@@ -135,7 +141,7 @@ def _compare_configs(
     Kafka versions know different configs, so one that only a single cluster reports matters only if the topic sets it.
     """
     for key in sorted(left.keys() | right.keys()):
-        if key.endswith(_THROTTLE_SUFFIX):
+        if is_throttle(key):
             continue
         entries = left.get(key), right.get(key)
         first, second = values = tuple(None if entry is None else entry.value for entry in entries)

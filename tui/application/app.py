@@ -63,6 +63,7 @@ from ktui.tui.views.messages import (
     OthersInSight,
     Say,
     SubjectChanged,
+    SwitchList,
     TaskFailed,
     TopicGone,
 )
@@ -426,6 +427,14 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
     async def _handle_navigate(self, event: Navigate) -> None:
         """Navigate to the location that a view requested."""
         await self.dispatch.go(event.place)
+
+    @on(SwitchList)
+    async def _handle_switch_list(self, event: SwitchList) -> None:
+        text = self.pages.view.filter_text
+        if event.is_tab:
+            self.page_stack.switch_tab(event.place)
+        await self.dispatch.go(event.place)
+        self.pages.view.set_filter(text)
 
     async def on_address_changed(self, event: AddressChanged) -> None:
         """Close any dialogs, and open the screen that the browser's Back or Forward leads to."""

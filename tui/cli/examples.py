@@ -43,6 +43,7 @@ EXAMPLES: Final[Mapping[str, tuple[str, ...]]] = {
     "topic list": (
         "ktui topic list -b broker1:9092",
         "ktui topic list --under-replicated-partitions -p prod",
+        "ktui topic list --by-prefix --sort size -p prod",
         "# Measure throughput for 10 seconds",
         "ktui topic list --rates 10 -p prod",
     ),
@@ -66,7 +67,10 @@ EXAMPLES: Final[Mapping[str, tuple[str, ...]]] = {
     "topic diff": (
         "ktui topic diff --source staging --target prod",
         "ktui topic diff 'orders*' --source staging --target prod --json",
+        "# Find drift from the KafkaTopic files in a directory",
+        "ktui topic diff --source-file topics/ --target prod",
     ),
+    "topic export": ("ktui topic export 'orders*' -p prod > orders.yaml",),
     "mirror status": (
         "ktui mirror status --source prod --target standby",
         "# What the standby cluster alone knows",

@@ -10,8 +10,8 @@ from typing import Final
 
 SCREENS: Final = (
     "overview", "brokers", "topics", "partitions", "problems", "groups", "events", "tail", "quorum", "connectors",
-    "review", "mirror", "chart", "reassignments", "moves", "safe-to-stop", "may-stop", "latency", "upgrade", "acls",
-    "users", "quotas", "schemas", "dlq", "transactions",
+    "prefixes", "review", "mirror", "chart", "reassignments", "moves", "safe-to-stop", "may-stop", "latency", "upgrade",
+    "acls", "users", "quotas", "schemas", "dlq", "transactions",
 )  # fmt: skip
 SYNONYMS: Final = (
     "urp",
@@ -26,7 +26,7 @@ SYNONYMS: Final = (
 )
 """The other words that open these screens in the console."""
 RECORDED: Final = (
-    "overview", "brokers", "topics", "partitions", "problems", "groups", "events", "quorum", "connectors", "chart",
-    "latency",
+    "overview", "brokers", "topics", "partitions", "problems", "groups", "events", "quorum", "connectors", "prefixes",
+    "chart", "latency",
 )  # fmt: skip
 """The screens that a recording has data for."""

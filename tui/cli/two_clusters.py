@@ -68,6 +68,22 @@ def resolve_clusters(
     return source, unnamed
 
 
+def resolve_target(
+    given: ConnectionConfig, source_profile: str | None, target_profile: str | None
+) -> NamedCluster:
+    """Return the only cluster of a comparison with files. Raises UsageError or ConfigError."""
+    if source_profile:
+        raise click.UsageError(
+            "--source cannot be combined with --source-file. Name the cluster with --target."
+        )
+    for option in filter(is_on_command_line, _ONE_CLUSTER_OPTIONS if target_profile else ()):
+        flag = f"--{option.replace('_', '-')}"
+        raise click.UsageError(
+            f"{flag} is ambiguous with both --source-file and --target. Omit {flag} or --target."
+        )
+    return resolve_clusters(given, None, target_profile)[1]
+
+
 def _display_name(config: ConnectionConfig) -> str:
     addresses = (*config.bootstrap_servers, *config.bootstrap_controllers)
     return config.name or (str(addresses[0]) if addresses else str(config.zookeeper))

@@ -134,7 +134,8 @@ def _read_access() -> tuple[DataAccess, ...]:
               "partition list", "broker list", "broker describe", "broker safe-to-stop"),
              without="the topic is not listed. With Describe on Cluster, hidden topics are counted"),
         DataAccess("topic configs", (CONFIGS_OF_TOPIC, DESCRIBE_TOPIC), "topic-settings",
-             ("config get", "topic describe", "topic diff", "partition list", "mirror status", "broker safe-to-stop"),
+             ("config get", "topic describe", "topic diff", "topic export", "partition list", "mirror status",
+              "broker safe-to-stop"),
              without="shown as `?` or `denied`, and partitions are not checked against min ISR"),
         DataAccess("disk usage, failed log directories", (DESCRIBE_CLUSTER,), "sizes",
              ("topic list", "broker list", "broker describe"),
@@ -161,6 +162,9 @@ RESOURCE_TYPE: Final = ResourceType(
                keywords="bytes, size, topic size, largest topics, biggest topics, disk, disk usage, growth, retention, "
                "last write, search topics, topic count, inactive topics, "
                "marked for deletion", lists_topics=True),
+        Screen("prefixes", "prefixes.view.PrefixesView", "", "sum topics by prefix, such as a team's",
+               ("topics", "topic-settings", "sizes"), argument=TOPICS_FILTER, under="topics",
+               keywords="by prefix, totals, teams, namespaces, tenants, chargeback"),
         Screen("topic", "topic.view.TopicView", "", "show the details of one topic", ("topics", "topic-settings"),
                argument=TOPIC, under="topics", of_partition=lambda place, index: replace(place, partition=index),
                keywords="describe topic, producers, active producers, transactional id, end offsets, high watermark, "

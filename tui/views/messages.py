@@ -15,6 +15,16 @@ class Navigate(Message):
         self.place = place
 
 
+class SwitchList(Message):
+    """A request to open another list of the same objects, with the same filter."""
+
+    def __init__(self, place: Location, *, is_tab: bool) -> None:
+        super().__init__()
+        self.place = place
+        self.is_tab = is_tab
+        """Whether the list replaces the current one in the navigation history."""
+
+
 class OffersChanged(Message):
     """A notification that the commands available in a view have changed."""
 

@@ -271,6 +271,10 @@ class View(Vertical):
         """Return short notes to show at the right of the title line."""
         return ()
 
+    def tabs_remark(self) -> Line:
+        """Return the tabs to show in the title line, if the title and its notes leave room for them."""
+        return ()
+
     def filter_remark(self) -> Line:
         """Return the title-line note that shows the active filter, or the reason why it is invalid."""
         return ()
@@ -424,6 +428,7 @@ class View(Vertical):
         if filtered and not is_right:
             segments.append(StatusSegment((TextRun("esc to clear", Tone.MUTED),), rank=2))
         segments.append(StatusSegment(breadcrumb_line(self.places), rank=1, grow_right=True))
+        segments.append(StatusSegment(self.tabs_remark(), rank=3, grow_right=True))
         segments += [StatusSegment(note, grow_right=True) for note in self.remarks()]
         self.title_line.show(segments)
 

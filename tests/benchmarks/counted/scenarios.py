@@ -81,6 +81,7 @@ SESSIONS: Final = (
             "type-filter-10x": screens.type_filter,
             "type-command-10x": screens.type_command,
             "broker-failure-10x": screens.fail_broker,
+            "prefix-keys-10x": screens.sum_by_prefix,
         },
         LARGE,
         is_console=True,

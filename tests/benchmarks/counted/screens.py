@@ -84,6 +84,19 @@ def type_filter(ktui: Process) -> Counts:
     return counts
 
 
+def sum_by_prefix(ktui: Process) -> Counts:
+    """Sort and filter the totals by prefix. In a release without that tab, the same keys apply to Topics."""
+    ktui.press("3", "\t")
+    ktui.wait(1)
+    ktui.expect(r"(?s)\[by prefix\].*prod\.shop\. |\A(?!.*by prefix)")
+    with ktui.measure(traffic=False) as counts:
+        for key in (DOWN, "s", "S", "/", *"t0012"):
+            ktui.press(key)
+            ktui.wait(0.2)
+    ktui.expect(r"Topics +10 (?:in|of) ")
+    return counts
+
+
 def type_command(ktui: Process) -> Counts:
     with ktui.measure(traffic=False) as counts:
         ktui.press(":", *topic_name(12)[:10])

@@ -17,6 +17,7 @@ NOT_STRICT: Final = {
     "connector list", "connector offsets", "connector validate", "acl check", "acl list", "user list", "quota list",
     "sandbox status", "broker safe-to-stop", "broker list", "broker describe", "partition list", "profile list", "help",
     "transaction list", "topic keys", "topic review", "topic traffic", "topic backup", "broker why", "topic diff",
+    "topic export",
 }  # fmt: skip
 """Commands that change no cluster. Every other one is tested, so a new command has to be strict or be listed."""
 MAKES_IT_A_CHANGE: Final = {

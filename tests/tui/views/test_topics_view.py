@@ -30,12 +30,12 @@ def names(ui: Console) -> list[str]:
 async def test_topics_screen_hides_internal_topics_until_the_user_toggles_them_on() -> None:
     async with console(small()) as ui:
         await ui.press("3")
-        assert ui.lines[2] == "Topics  4   1 internal hidden (i to show)"
+        assert ui.lines[2].startswith("Topics  4   1 internal hidden (i to show)  ")
         assert ui.lines[3].split() == ["NAME", "PART", "RF", "HEALTH", "MSG/S↓", "SIZE", "GROUPS"]
         assert ui.line_with("payments").split() == ["payments", "12", "3", "ok", "?", "41Gi", "?"]
         assert names(ui) == ["audit.log", "invoices", "orders", "payments"]
         await ui.press("i")
-        assert ui.lines[2] == "Topics  5 of 5"
+        assert ui.lines[2].startswith("Topics  5 of 5  ")
         assert names(ui) == ["audit.log", "invoices", "orders", "payments", "__consumer_offsets"]
 
 
@@ -43,7 +43,7 @@ async def test_internal_topic_is_listed_by_default_if_it_is_under_min_isr() -> N
     refusing = topic("__consumer_offsets", [partition(0, [1, 2, 3], [1])], is_internal=True)
     async with console(kraft([topic("orders"), refusing])) as ui:
         await ui.press("3")
-        assert ui.lines[2] == "Topics  2 of 2"
+        assert ui.lines[2].startswith("Topics  2 of 2  ")
         assert names(ui) == ["__consumer_offsets", "orders"]
     lacking = topic("__consumer_offsets", [partition(0, [1, 2, 3], [1, 2])], is_internal=True)
     async with console(kraft([topic("orders"), lacking])) as ui:
@@ -322,7 +322,7 @@ async def test_filter_bar_opens_when_its_shortcut_label_is_clicked() -> None:
         await ui.until(lambda: ui.app.filter_bar.is_open)
         await ui.type("pay")
         await ui.press("enter")
-        assert ui.lines[2].startswith("Topics  1 of 5  /pay  esc to clear")
+        assert ui.lines[2].startswith("Topics  1 of 5  ? msg/s  41Gi  /pay  esc to clear")
 
 
 async def test_marked_topics_hidden_by_the_name_filter_are_not_selected_for_a_change() -> None:

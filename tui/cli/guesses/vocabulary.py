@@ -110,7 +110,7 @@ POINTERS: Final = _by_word({
     "ktui does not stop brokers. To check first, use 'ktui broker safe-to-stop ID'.":
         "broker stop, broker restart, broker shutdown, rollout, rolling-restart",
     "Did you mean 'ktui topic backup TOPIC FILE'? 'ktui topic restore FILE --as TOPIC' makes a copy from it.":
-        "dump, export, topic dump, topic export, topic copy, topic clone, topic rename",
+        "dump, export, topic dump, topic copy, topic clone, topic rename",
     "Did you mean 'ktui partition list --state under-replicated'?": "under-replicated, isr",
     "Did you mean 'ktui help'?": "explain, api-resources, man",
     "Did you mean 'ktui broker list'?": "broker-api-versions, api-versions",

@@ -20,7 +20,7 @@ from ktui.tui.cli.options import connection_options, require_address
 from ktui.tui.cli.param_types import Bytes, Seconds
 from ktui.tui.cli.reports.gaps import allow_incomplete_option
 from ktui.tui.cli.reports.sort_option import sort_option
-from ktui.tui.cli.two_clusters import resolve_clusters, source_and_target_options
+from ktui.tui.cli.two_clusters import resolve_clusters, resolve_target, source_and_target_options
 
 if TYPE_CHECKING:
     from ktui.adapters.changes.operation import Operation
@@ -67,6 +67,7 @@ def topic() -> None:
     metavar="DURATION",
     help="Measure messages and bytes per second for this long, e.g. 10s.",
 )
+@click.option("--by-prefix", is_flag=True, help="Sum the topics of each prefix, such as a team's.")
 @sort_option
 @click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")
 @csv_option
@@ -84,6 +85,10 @@ def list_topics(target: ConnectionConfig, **given: Any) -> None:
     if options.rates_s is not None and options.is_about_partitions:
         raise click.UsageError(
             "--rates applies to topics and cannot be combined with options that list partitions."
+        )
+    if options.by_prefix and options.is_about_partitions:
+        raise click.UsageError(
+            "--by-prefix sums topics and cannot be combined with options that list partitions."
         )
     run_command(lambda: list_topics(target, options))
 
@@ -237,26 +242,75 @@ def review_topics(target: ConnectionConfig, **given: Any) -> None:
 @topic.command("diff")
 @click.argument("patterns", metavar="[PATTERN]...", nargs=-1)
 @source_and_target_options("The first cluster.", "The second cluster.")
+@click.option(
+    "--source-file",
+    "files",
+    metavar="PATH",
+    multiple=True,
+    type=click.Path(readable=False),
+    help="Compare with the Strimzi KafkaTopic resources in this file or directory, or - for stdin "
+    "(repeatable).",
+)
 @click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")
 @allow_incomplete_option
 @connection_options
 def diff_topics(
-    target: ConnectionConfig, *, patterns: tuple[str, ...], as_json: bool, **profiles: str | None
+    target: ConnectionConfig,
+    *,
+    patterns: tuple[str, ...],
+    files: tuple[str, ...],
+    as_json: bool,
+    **profiles: str | None,
 ) -> None:
-    """Compare the topics of two clusters.
+    """Compare the topics of two clusters, or of files and a cluster.
 
     Compares existence, partitions, replication factor and effective configs, except for throttles. A PATTERN selects
     topics by name, and can contain the wildcards * and ?. The connection options can replace either --source or
     --target.
 
+    With --source-file, compares only the topics that the files name, unless you give a PATTERN, and prints the
+    command that corrects each difference. Nothing is changed.
+
     Exits 1 if the topics differ, 2 if some could not be checked, and otherwise 0.
     """
+    if files:
+        from ktui.adapters.common.text_files import STANDARD_INPUT
+        from ktui.adapters.topic_files.reading import read_topic_files
+        from ktui.tui.cli.topics.file_diff import diff_files
+
+        cluster = resolve_target(target, **profiles)
+        declared = read_topic_files([STANDARD_INPUT if path == "-" else path for path in files])
+        run_command(lambda: diff_files(declared, cluster, patterns, as_json=as_json))
+        return
     from ktui.tui.cli.topics.diff import diff_topics
 
     first, second = resolve_clusters(target, **profiles)
     if first is None:
         raise click.UsageError("no source cluster specified. Use --source PROFILE.")
     run_command(lambda: diff_topics(first, second, patterns, as_json=as_json))
+
+
+@topic.command("export")
+@click.argument("patterns", metavar="[PATTERN]...", nargs=-1)
+@click.option(
+    "--strimzi-cluster",
+    metavar="NAME",
+    help="Add the label strimzi.io/cluster, which makes that cluster's operator manage the topics.",
+)
+@allow_incomplete_option
+@connection_options
+def export_topics(
+    target: ConnectionConfig, *, patterns: tuple[str, ...], strimzi_cluster: str | None
+) -> None:
+    """Print topic definitions as Strimzi KafkaTopic resources.
+
+    Each has the partitions, the replication factor and the config overrides, except for throttles. A PATTERN selects
+    topics by name, and can contain the wildcards * and ?. To save records, use `ktui topic backup`.
+    """
+    from ktui.tui.cli.topics.export import export_definitions
+
+    require_address(target)
+    run_command(lambda: export_definitions(target, patterns, strimzi_cluster))
 
 
 @topic.command("backup")

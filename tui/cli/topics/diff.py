@@ -44,7 +44,7 @@ async def diff_topics(
         print_json({"differences": [one._asdict() for one in differences], "not_checked": not_checked})
     elif differences:
         titles = ("TOPIC", "DIFFERENCE", f"SOURCE ({safe(source.name)})", f"TARGET ({safe(target.name)})")
-        print_lines(table_lines(titles, list(map(_row, differences)), essential=titles))
+        print_lines(table_lines(titles, list(map(difference_cells, differences)), essential=titles))
     elif not not_checked:
         print_lines([f"No differences in {counted(len(names), 'topic')}."])
     code = report_gaps(f"could not check {line}" for line in not_checked)
@@ -62,7 +62,9 @@ def _has_renamed_copies(differences: Sequence[Difference], target: Side) -> bool
     return any(target.topics.get(remote_topic(alias, name)) for name in missing for alias in aliases)
 
 
-def _row(difference: Difference) -> tuple[str, ...]:
+def difference_cells(difference: Difference) -> tuple[str, ...]:
+    """Return the table cells of a difference."""
     topic, kind, config, *values = difference
     what = "topic" if kind in _EXISTENCE else config or kind.replace("-", " ")
-    return tuple(safe(str(cell)) for cell in (topic, what, *_EXISTENCE.get(kind, values)))
+    cells = (topic, what, *_EXISTENCE.get(kind, values))
+    return tuple("not set" if cell is None else safe(str(cell)) for cell in cells)

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Sequence
 from dataclasses import replace
 from functools import partial
 from typing import Any, Final
@@ -23,7 +23,7 @@ from ktui.tui.cli.cluster.status_json import (
     unhealthy_partitions,
 )
 from ktui.tui.cli.reports.printer import print_report
-from ktui.tui.cli.reports.report import ROWS, Json, Report
+from ktui.tui.cli.reports.report import ROWS, Column, Json, Report
 from ktui.tui.cli.saved_names import save_topics
 from ktui.tui.cli.selection import report_unmatched, select_topics
 from ktui.tui.cli.topics.json import Rates, list_envelope, topic_document
@@ -59,6 +59,7 @@ class TopicListOptions:
     as_csv: bool = False
     patterns: tuple[str, ...] = ()
     sort: str | None = None
+    by_prefix: bool = False
 
     @property
     def is_about_partitions(self) -> bool:
@@ -101,9 +102,7 @@ async def list_topics(target: ConnectionConfig, question: TopicListOptions) -> i
             measured = await measure_rates(cluster.pool, snapshot, question.rates_s)
             rates = measured.topics
             snapshot = replace(snapshot, faults=_merge_failures(snapshot.faults, measured.faults))
-    report: Report[Any] = (
-        _topics_report(snapshot, question, rates) if lists_topics else _partitions_report(snapshot, question)
-    )
+    report = _report(snapshot, question, rates)
     if errors:
         report = replace(report, if_empty="")
     return report_unmatched(
@@ -111,16 +110,31 @@ async def list_topics(target: ConnectionConfig, question: TopicListOptions) -> i
     )
 
 
+def _report(snapshot: ClusterSnapshot, options: TopicListOptions, rates: Rates | None) -> Report[Any]:
+    if options.by_prefix:
+        from ktui.tui.cli.topics.prefixes import prefixes_report
+
+        return prefixes_report(snapshot, rates, excludes_internal=options.exclude_internal)
+    if options.is_about_partitions:
+        return _partitions_report(snapshot, options)
+    return _topics_report(snapshot, options, rates)
+
+
 def _sorter(options: TopicListOptions) -> Callable[[Report[Any]], Report[Any]]:
     """Return the function that applies `--sort`. Raises UsageError for an unknown column, before anything is read."""
     if options.sort is None:
         return lambda report: report
     from ktui.tui.cli.reports.sorting import parse_sort_order, sorted_report
+    from ktui.tui.cli.topics.prefixes import prefix_columns
 
     if options.is_about_partitions:
         return partial(sorted_report, order=parse_sort_order(options.sort, PARTITION_COLUMNS))
     has_rates = options.rates_s is not None
-    columns = list_columns(ClusterSnapshot(), {} if has_rates else None)
+    columns: Sequence[Column[Any]] = (
+        prefix_columns(has_rates=has_rates)
+        if options.by_prefix
+        else list_columns(ClusterSnapshot(), {} if has_rates else None)
+    )
     hint = "" if has_rates else "To sort by a rate, add --rates."
     return partial(sorted_report, order=parse_sort_order(options.sort, columns, hint))
 

@@ -40,9 +40,10 @@ from ktui.tui.text.verdict import NO_TOPICS
 from ktui.tui.views.detailed_table import DetailedTableView
 from ktui.tui.views.help_page import HEALTH, HelpPage
 from ktui.tui.views.last_writes import LastWriteReader
-from ktui.tui.views.messages import Navigate
+from ktui.tui.views.messages import Navigate, SwitchList
 from ktui.tui.views.overview.traffic import recent_activity_changes
-from ktui.tui.views.topics import rows
+from ktui.tui.views.tabbed_view import TAB_STEPS
+from ktui.tui.views.topics import by_prefix, rows
 from ktui.tui.views.topics.config_filter import ConfigFilterReader
 from ktui.tui.views.topics.consumers import ConsumerIndex, ConsumerIndexer
 from ktui.tui.views.topics.details import TopicDetailContext, topic_lines
@@ -87,12 +88,14 @@ class TopicsView(DetailedTableView):
             ("open", "show topic details"),
             ("tail-here", "tail the topic's records"),
             ("chart", "chart the topic's throughput"),
+            ("next-tab", "sum the topics by prefix"),
             ("mark", "mark several topics to change them together"),
             ("filter", "filter by name, or by config:retention.ms=-1"),
         ),
     )
     KEYS: ClassVar[Mapping[str, str]] = {
         "open": "open", "filter": "filter", "tail-here": "tail", "create": "new", "delete": "delete", "chart": "chart",
+        "next-tab": "by prefix",
     }  # fmt: skip
     COLUMNS = rows.COLUMNS
     SORTS = rows.SORTS
@@ -120,6 +123,9 @@ class TopicsView(DetailedTableView):
         self._activity_filter: str | None = None
         """The key in `ACTIVITY_FILTERS` that limits the list, or None to list all topics."""
         self._configs = ConfigFilterReader(state, self, self.update_view)
+        self._prefix = ""
+        """The prefix that was opened from the totals, which limits the list."""
+        self._totals: Line = ()
         self._consumers = ConsumerIndexer()
         self._last_writes = LastWriteReader(state, self, self.update_view)
         self._newest = NewestRecords(state, self, self._refresh_details)
@@ -153,6 +159,7 @@ class TopicsView(DetailedTableView):
             index = yield from self._activity_change_index()
         else:
             index = yield from self._sorted_topic_index(readers, is_complete=is_complete)
+        self._totals = yield from self._filtered_totals()
         rates = self.state.rate_renderer(self.spark_width, self._shared_scale_topics)
         context = rows.TopicRowContext.from_snapshot(snapshot, self.state.problems)
         column = None if self._activity_filter else self.sort[0]
@@ -169,6 +176,21 @@ class TopicsView(DetailedTableView):
             shows_changes=True,
         )
         return rows.TopicRows(index, context)
+
+    def _filtered_totals(self) -> Steps[Line]:
+        """Incrementally sum the listed topics for the title, if the user has narrowed the list."""
+        is_narrowed = self._prefix or self._problems_only or not self.name_filter.is_empty
+        if not (is_narrowed and self._has_tabs) or self._activity_filter:
+            return ()
+        return (yield from by_prefix.totals_title(self._listed_topics, self.state.snapshot, self.state.rates))
+
+    @property
+    def _has_tabs(self) -> bool:
+        """Return whether this is the Topics screen, rather than another screen's topic picker."""
+        return self._location is not None and self._location.screen == ScreenName.TOPICS
+
+    def tabs_remark(self) -> Line:
+        return by_prefix.list_tabs(ScreenName.TOPICS) if self._has_tabs else ()
 
     def default_sort_column(self, topics: TopicMap) -> str:
         """Return the column to sort by until the user chooses one."""
@@ -371,6 +393,7 @@ class TopicsView(DetailedTableView):
     def show_location(self, place: Location) -> None:
         """Show the screen with the activity filter or the busiest-first order that `place` asks for."""
         self._activity_filter = place.aspect if place.aspect in ACTIVITY_FILTERS else None
+        self._prefix = by_prefix.opened_prefix(place)
         if place.aspect == BUSIEST:
             self.sort, self._has_user_sort = (RATE, False), True
         super().show_location(place)
@@ -417,9 +440,9 @@ class TopicsView(DetailedTableView):
         return is_default and bool(snapshot.topics.health.troubled or lasting_stalls(snapshot))
 
     def _past_note(self) -> str:
-        """Say where the sparklines' past comes from, for as long as they show it."""
+        """Say where the sparklines' past comes from, for as long as they show it and no totals need the room."""
         past = self.state.rates.past
-        if past is None or self.state.rates.at > past.end_ms / 1000 + SHOWN_S:
+        if self._totals or past is None or self.state.rates.at > past.end_ms / 1000 + SHOWN_S:
             return ""
         if past_start(past) < inf:
             return "past by record time   "
@@ -456,27 +479,40 @@ class TopicsView(DetailedTableView):
         """Return the cached selector for the current filters, or None if no filter is active."""
         self._topic_matcher = self._matcher()  # The selector outlives the cluster state that it was made for.
         stalls = lasting_stalls(self.state.snapshot) if self._problems_only else None
-        cache_key = (self._topic_matcher.cache_key, self._is_hiding_internal, self._problems_only, stalls)
+        cache_key = (
+            self._topic_matcher.cache_key,
+            self._is_hiding_internal,
+            self._problems_only,
+            stalls,
+            self._prefix,
+        )
         if cache_key != self._selector_key:
             self._selector_key = cache_key
-            lists_all = self.name_filter.is_empty and not (self._is_hiding_internal or self._problems_only)
+            lists_all = self.name_filter.is_empty and not (
+                self._is_hiding_internal or self._problems_only or self._prefix
+            )
             self._selector = None if lists_all else TopicSelector(self._build_predicate())
         return self._selector
 
     @property
     def _is_hiding_internal(self) -> bool:
         """Return whether internal topics are currently left out of the list."""
-        return self._hides_internal and self.name_filter.is_empty and not self._problems_only
+        return (
+            self._hides_internal and self.name_filter.is_empty and not (self._problems_only or self._prefix)
+        )
 
     def _build_predicate(self) -> Callable[[Topic], bool]:
         """Return a function that tests whether a topic passes the name, internal and problems-only filters."""
         is_compound, matches = self._query.is_compound, self.name_filter.matches
         hides_internal, problems_only = self._is_hiding_internal, self._problems_only
         stalls = lasting_stalls(self.state.snapshot)
+        prefix = self._prefix
 
         def passes_filters(topic: Topic) -> bool:
             """Return whether the topic passes all the active filters."""
-            if hides_internal and not rows.is_listed(topic):
+            if (hides_internal and not rows.is_listed(topic)) or (
+                prefix and not topic.name.startswith(prefix)
+            ):
                 return False
             if problems_only and not (has_problem(topic, stalls) or topic.is_deleting):
                 return False
@@ -506,7 +542,7 @@ class TopicsView(DetailedTableView):
             text = f"({self.state.key('internal')} to show)"
             hidden = TextRun(f"   {number(self._hidden_count)} internal hidden {text}", Tone.MUTED)
             runs = [*rows.title(shown, None), hidden]
-        return tuple(runs)
+        return (*by_prefix.prefix_title(self._prefix), *runs[1:], *self._totals)
 
     def empty_text(self, model: RowModel) -> str:
         if self._query.uses(CONFIG) and self._configs.configs is None:
@@ -535,7 +571,11 @@ class TopicsView(DetailedTableView):
         }
 
     def offered_commands(self) -> frozenset[str]:
-        offered = super().offered_commands() | {"internal", "problems-only"}
+        offered = super().offered_commands() | {
+            "internal",
+            "problems-only",
+            *(TAB_STEPS if self._has_tabs else ()),
+        }
         return offered if self.table.cursor_key is None else offered | {"open"}
 
     def run_command(self, name: str) -> None:
@@ -546,6 +586,9 @@ class TopicsView(DetailedTableView):
             case "problems-only":
                 self._problems_only = not self._problems_only
                 self.rebuild_from_start()
+            case _ if name in TAB_STEPS:
+                place = by_prefix.prefix_location(ScreenName.PREFIXES, self._prefix)
+                self.post_message(SwitchList(place, is_tab=True))
             case _:
                 super().run_command(name)
 

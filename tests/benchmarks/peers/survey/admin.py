@@ -16,7 +16,6 @@ from tests.support.clients.independent import wait_until
 UNTIMED: Final = {
     "connector": "a Connect worker does the work",
     "mirror": "it needs MirrorMaker and a second cluster",
-    "topic diff": "it needs a second cluster",
     "sandbox": "the servers do the work",
     **dict.fromkeys(("watch", "serve", "record", "events", "demo"), "it runs until it is stopped"),
     **dict.fromkeys(("help", "completion", "profile"), "it does not depend on the cluster"),
@@ -131,6 +130,16 @@ def delete_topics(lab: Lab, size: Size, *, matches: bool = False) -> Row:
     return Row(commands, partial(_eventually, lambda: not lab.topics("tmp-")), partial(lab.create, names, 1))
 
 
+def diff_file(lab: Lab, size: Size) -> Row:
+    lab.populate(size)
+    lab.shell(lab.ktui("topic export 'app-*'") + " > topics.yaml")
+    commands = {
+        "ktui": lab.ktui("topic diff --source-file topics.yaml"),
+        "script": f"{lab.script} diff_file app- topics.yaml",
+    }
+    return Row(commands, has("No differences"))
+
+
 def replay(lab: Lab, size: Size) -> Row:
     lab.populate(size)
     file = f"recorded-{size.recorded_s}.ktui"
@@ -153,6 +162,9 @@ ROWS: Final[dict[str, Callable[[Lab, Size], Row]]] = {
     "topic traffic": command("topic traffic {topics} --since 1h --json", _every_topic),
     "topic review": command("topic review", r"\d topics reviewed"),
     "topic producers": command("topic producers app-0001", r"(?i)producer"),
+    "topic diff --source-file": diff_file,
+    "topic export": command("topic export 'app-*'", _every_topic, script="export_topics app-"),
+    "topic list --by-prefix": command("topic list --by-prefix", r"app- +\d+ ", script="totals_by_prefix"),
     "topic alter": command("topic alter app-0001 --partitions 5 --dry-run", _WOULD),
     "topic delete-records": command("topic delete-records app-0001 --before now --dry-run", _WOULD),
     "topic create": create_topics,

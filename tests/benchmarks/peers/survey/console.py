@@ -40,6 +40,7 @@ def steps(size: Size) -> Iterator[Step]:
         "problems": "SINCE +PROBLEM|No problems",
         "events": "TIME +EVENT",
         "quorum": "voters caught up",
+        "prefixes": r"in \d+ prefix.*app- ",
         "review": "topics reviewed",
         "chart": "Messages per second: cluster",
         "reassignments": "No reassignments",

@@ -253,4 +253,46 @@ def delete():
     results(admin().delete_topics(matching_topics()))
 
 
+def totals_by_prefix():
+    """Sum topics and partitions. librdkafka cannot read sizes, so this does less than ktui."""
+    topics, partitions, offline = Counter(), Counter(), Counter()
+    for name, topic in admin().list_topics().topics.items():
+        prefix = re.match(r"[._-]*[^._-]*.?", name)[0]
+        topics[prefix] += 1
+        partitions[prefix] += len(topic.partitions)
+        offline[prefix] += sum(one.leader < 0 for one in topic.partitions.values())
+    for prefix, count in sorted(topics.items()):
+        print(prefix, count, partitions[prefix], offline[prefix])
+
+
+def topic_specs():
+    from confluent_kafka.admin import ConfigResource, ConfigSource
+
+    topics = {name: each for name, each in admin().list_topics().topics.items() if re.match(TOPIC, name)}
+    described = results(admin().describe_configs([ConfigResource("topic", name) for name in sorted(topics)]))
+    own = ConfigSource.DYNAMIC_TOPIC_CONFIG.value
+    for resource, configs in described.items():
+        partitions = topics[resource.name].partitions
+        spec = {"partitions": len(partitions), "replicas": len(partitions[0].replicas)}
+        overrides = {key: entry.value for key, entry in configs.items() if entry.source == own}
+        yield resource.name, spec | ({"config": overrides} if overrides else {})
+
+
+def export_topics():
+    import yaml
+
+    head = {"apiVersion": "kafka.strimzi.io/v1", "kind": "KafkaTopic"}
+    resources = (head | {"metadata": {"name": name}, "spec": spec} for name, spec in topic_specs())
+    yaml.dump_all(resources, sys.stdout, yaml.CSafeDumper)
+
+
+def diff_file():
+    import yaml
+
+    declared = list(yaml.load_all(Path(FORMAT).read_text(), yaml.CSafeLoader))
+    actual = dict(topic_specs())
+    different = [each for each in declared if each["spec"] != actual.get(each["metadata"]["name"])]
+    print(different or f"No differences in {len(declared):,} topics.")
+
+
 globals()[TASK]()

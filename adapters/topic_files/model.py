@@ -1,0 +1,24 @@
+"""The definition of a topic, as a `KafkaTopic` resource states it."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import field
+from typing import Final
+
+from ktui.frozen import frozen
+
+API_GROUP: Final = "kafka.strimzi.io"
+KIND: Final = "KafkaTopic"
+
+
+@frozen
+class DeclaredTopic:
+    """A topic's name, layout and config overrides. A count is None if the definition leaves it to the brokers."""
+
+    name: str
+    partitions: int | None = None
+    replicas: int | None = None
+    configs: Mapping[str, str] = field(default_factory=dict)
+    file: str = field(default="", compare=False)
+    line: int = field(default=0, compare=False)

@@ -1,0 +1,124 @@
+"""Parses YAML into nodes, which keep their lines and their spelling. No object is constructed, whatever the tags."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Any, Final
+
+import yaml
+from yaml import MappingNode, Node, ScalarNode, SequenceNode
+
+from ktui.frozen import mutable
+
+MAX_DEPTH: Final = 100
+MAX_ALIASED_VALUES: Final = 1_000_000
+STANDARD_TAG: Final = "tag:yaml.org,2002:"
+_LOADER: Final[Any] = yaml.CSafeLoader if yaml.__with_libyaml__ else yaml.SafeLoader
+
+
+class MalformedError(Exception):
+    """A fault at one line of a file."""
+
+    def __init__(self, line: int, cause: str) -> None:
+        super().__init__(cause)
+        self.line = line
+
+
+@mutable
+class _Extent:
+    """The number of values and levels in a node, with its aliases expanded."""
+
+    values: int = 1
+    levels: int = 0
+    is_open: bool = False
+
+
+def parse_documents(text: str) -> Iterator[Node]:
+    """Yield the root of each document. Raises MalformedError."""
+    try:
+        _check_limits(text)
+        yield from yaml.compose_all(text, _LOADER)
+    except yaml.MarkedYAMLError as error:
+        raise _syntax_error(error) from None
+    except yaml.reader.ReaderError as error:
+        line = text.count("\n", 0, max(0, text.find(chr(error.character)))) + 1
+        raise MalformedError(line, f"YAML does not allow the character U+{error.character:04X}") from None
+
+
+def _syntax_error(error: yaml.MarkedYAMLError) -> MalformedError:
+    line = error.problem_mark.line + 1 if error.problem_mark else 1
+    context = (
+        error.context and error.context_mark and f" ({error.context} from line {error.context_mark.line + 1})"
+    )
+    return MalformedError(line, f"invalid YAML: {error.problem}{context or ''}")
+
+
+def _check_limits(text: str) -> None:
+    """Refuse deep nesting, which would overflow the stack of the C library, and aliases that multiply the input."""
+    anchors: dict[str, _Extent] = {}
+    parents = [_Extent()]
+    aliased = 0
+    for event in yaml.parse(text, _LOADER):
+        if isinstance(event, yaml.ScalarEvent):
+            parents[-1].values += 1
+            if event.anchor:
+                anchors[event.anchor] = _Extent()
+            continue
+        if isinstance(event, yaml.CollectionStartEvent):
+            parents.append(_Extent(levels=1, is_open=True))
+            if event.anchor:
+                anchors[event.anchor] = parents[-1]
+            child = _Extent(values=0)
+        elif isinstance(event, yaml.CollectionEndEvent):
+            child = parents.pop()
+            child.is_open = False
+        elif isinstance(event, yaml.AliasEvent):
+            child = anchors.get(event.anchor or "", _Extent())
+            aliased += child.values
+        else:
+            continue
+        if child.is_open or aliased > MAX_ALIASED_VALUES:
+            raise MalformedError(line_of(event), f"aliases repeat more than {MAX_ALIASED_VALUES:,} values")
+        if len(parents) - 1 + child.levels > MAX_DEPTH:
+            raise MalformedError(line_of(event), f"the nesting exceeds the limit of {MAX_DEPTH} levels")
+        parents[-1].values += child.values
+        parents[-1].levels = max(parents[-1].levels, child.levels + 1)
+
+
+def line_of(item: Node | yaml.Event) -> int:
+    return item.start_mark.line + 1 if item.start_mark else 1
+
+
+def is_null(node: Node) -> bool:
+    return node.tag == f"{STANDARD_TAG}null"
+
+
+def entries_of(node: Node | None, what: str) -> dict[str, Node]:
+    """Return a mapping's values by key, with its `<<` merges applied. An absent or empty mapping has none.
+
+    Raises MalformedError if the node is no mapping or repeats a key.
+    """
+    if node is None or is_null(node):
+        return {}
+    if not isinstance(node, MappingNode):
+        raise MalformedError(line_of(node), f"{what} must be a mapping, with lines such as `name: value`")
+    own: dict[str, Node] = {}
+    merged: dict[str, Node] = {}
+    for key, value in node.value:
+        if key.tag == f"{STANDARD_TAG}merge":
+            for source in value.value if isinstance(value, SequenceNode) else (value,):
+                merged = entries_of(source, f"a merge into {what}") | merged
+        elif (name := text_of(key, f"a key of {what}")) in own:
+            raise MalformedError(line_of(key), f"{name} appears twice in {what}")
+        else:
+            own[name] = value
+    return merged | own
+
+
+def text_of(node: Node, what: str) -> str:
+    """Return a scalar as it is spelled. Raises MalformedError for any other node, or for an application's tag."""
+    if not isinstance(node, ScalarNode):
+        raise MalformedError(line_of(node), f"{what} must be a single value")
+    if not node.tag.startswith(STANDARD_TAG) or "/" in node.tag:
+        raise MalformedError(line_of(node), f"{what} has the unsupported tag {node.tag}")
+    return str(node.value)

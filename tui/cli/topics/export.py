@@ -1,0 +1,37 @@
+"""The implementation of `ktui topic export`."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from contextlib import AsyncExitStack
+
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.live.sides import open_side
+from ktui.adapters.topic_diff.unchecked import Unchecked
+from ktui.adapters.topic_files.exporting import export_topics
+from ktui.adapters.topic_files.writing import format_topics
+from ktui.tui.cli.printing import print_lines
+from ktui.tui.cli.reports.gaps import report_gaps
+from ktui.tui.cli.selection import report_unmatched, select_topics
+
+
+async def export_definitions(
+    target: ConnectionConfig, patterns: Sequence[str], strimzi_cluster: str | None
+) -> int:
+    """Print the selected topics, or all except Kafka's own, and return the exit code."""
+    unchecked = Unchecked()
+    async with AsyncExitStack() as stack:
+        side = await open_side(stack, "the cluster", target)
+        selected, errors = select_topics(side.snapshot, patterns)
+        topics = [
+            topic
+            for topic in selected
+            if not (topic.is_deleting or (topic.belongs_to_kafka and not patterns))
+        ]
+        exported = await export_topics(side, topics, unchecked)
+    if exported:
+        print_lines([format_topics(exported, strimzi_cluster)], end="")
+    elif not (topics or errors):
+        errors = ["There is no topic to export, or you are not authorized to describe any."]
+    gaps = (f"left out topics, because ktui could not read {line}" for line in unchecked.lines())
+    return report_unmatched(errors, report_gaps(gaps))

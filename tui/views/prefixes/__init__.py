@@ -1,0 +1,1 @@
+"""The totals of the topics by prefix, which are the second tab of Topics."""
