@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-import json
 import re
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import suppress
 from dataclasses import replace
 from functools import lru_cache
+from json.encoder import encode_basestring, encode_basestring_ascii
 from typing import Any, Final
 
 from ktui.adapters.common.decoded_text import DecodedText, RecordPart, TextForm
@@ -35,6 +35,7 @@ _ENVELOPE_KEYS: Final = {"schema", "payload"}
 """The keys of the envelope that Kafka Connect's JSON converter puts around a value."""
 _LOSSY_FORMS: Final = (TextForm.PROTOBUF, TextForm.KAFKA, TextForm.MSGPACK, TextForm.COMMAND)
 """The forms whose bytes may hold more than their text shows."""
+_CONTAINERS: Final = (dict, list)
 _Header = tuple[str, bytes | None]
 HiddenValues = Callable[[], Sequence[str] | None]
 """Returns the casefolded values that masks hide in a record, or None if they cannot be told apart."""
@@ -101,13 +102,12 @@ class Masks:
         rules = self.rules_for(topic, part, headers)
         if not rules or reading.form is TextForm.NULL:
             return reading
-        # An empty path masks everything.
-        paths = [parse_mask_path(rule.field or ".") or None for rule in rules]
-        if None in paths or reading.note:
+        branch_names = frozenset() if reading.reader is None else reading.reader.branch_names
+        first_names = branch_names and branch_names & {reading.type_name, reading.short_type}
+        paths = _paths_to_mask(tuple([rule.field for rule in rules]), branch_names, first_names)
+        if not paths or reading.note:
             return _mask_whole(reading)
-        variants = [variant for path in paths if path for variant in _without_branch_names(path, reading)]
-        masked = _mask_fields(reading, variants)
-        return _mask_underlying(masked, reading, variants)
+        return _mask_underlying(_mask_fields(reading, paths), reading, paths)
 
 
 NO_MASKS: Final = Masks()
@@ -132,23 +132,33 @@ def values_hidden_by(masked: DecodedText, reading: DecodedText) -> list[str] | N
 def _hidden_leaves(content: object, shown: object) -> Iterator[str]:
     if isinstance(content, dict):
         for name, value in content.items():
-            yield from _hidden_leaves(value, shown.get(name) if isinstance(shown, dict) else shown)
+            field = shown.get(name) if isinstance(shown, dict) else shown
+            if field == MASK or isinstance(value, _CONTAINERS):
+                yield from _hidden_leaves(value, field)
     elif isinstance(content, list):
         for index, value in enumerate(content):
             yield from _hidden_leaves(value, shown[index] if isinstance(shown, list) else shown)
     elif shown == MASK and content is not None and not isinstance(content, bool):
         yield content if isinstance(content, str) else dump_exact_json(content)
         if isinstance(content, str):  # A header can hold JSON with escapes.
-            yield from {json.dumps(content, ensure_ascii=flag)[1:-1] for flag in (False, True)} - {content}
+            yield from {encode_basestring(content)[1:-1], encode_basestring_ascii(content)[1:-1]} - {content}
             if _is_embedded_json(content):
                 with suppress(ValueError):
                     yield from _hidden_leaves(parse_json_last_wins(content), MASK)
 
 
-def _without_branch_names(path: Sequence[PathStep], reading: DecodedText) -> list[tuple[PathStep, ...]]:
-    """Return the path, and what it means if some of its steps name union branches, as in Avro's JSON encoding."""
-    names = frozenset() if reading.reader is None else reading.reader.branch_names
-    return _skip_names(tuple(path), names, names & {reading.type_name, reading.short_type})
+@lru_cache(maxsize=1024)
+def _paths_to_mask(
+    fields: tuple[str | None, ...], branch_names: frozenset[str], first_names: frozenset[str]
+) -> Sequence[tuple[PathStep, ...]]:
+    """Return the paths of the rules' fields, or nothing if a rule masks everything.
+
+    A path has further meanings if some of its steps name union branches, as in Avro's JSON encoding.
+    """
+    paths = [tuple(parse_mask_path(field or ".") or ()) for field in fields]
+    if not all(paths):
+        return ()
+    return [variant for path in paths for variant in _skip_names(path, branch_names, first_names)]
 
 
 @lru_cache(maxsize=1024)
@@ -168,7 +178,7 @@ def _mask_fields(reading: DecodedText, paths: Sequence[Sequence[PathStep]]) -> D
     """Mask the fields at these paths, or everything if the fields cannot be located."""
     try:
         content, is_changed = _parse_content(reading.text)
-        if not (isinstance(content, dict | list) and all(paths)):
+        if not (isinstance(content, _CONTAINERS) and all(paths)):
             return _mask_whole(reading)
         if reading.form is TextForm.MSGPACK and any(_lacks_names(content, path) for path in paths):
             return _mask_whole(reading)
@@ -276,11 +286,12 @@ def _mask_document(content: Any, steps: Sequence[PathStep]) -> bool:
 
 def _mask_path(content: Any, steps: Sequence[PathStep]) -> bool:
     """Mask every value that the path matches, in place, and return whether anything was masked."""
-    if isinstance(content, dict) and content.keys() == _UNDECODED_ANY_KEYS:
+    pair = content.keys() if isinstance(content, dict) and len(content) == 2 else None
+    if pair == _UNDECODED_ANY_KEYS:
         content["value"] = MASK
         return True
     is_changed = False
-    if isinstance(content, dict) and content.keys() == _ENVELOPE_KEYS:
+    if pair == _ENVELOPE_KEYS:
         if isinstance(content["payload"], dict | list):
             is_changed = _mask_path(content["payload"], steps)
         # The payload is not an object, so the field cannot be located.
@@ -360,7 +371,7 @@ def _can_enter(value: Any, step: PathStep) -> bool:
         return all(_can_enter(element, step) for element in value)
     if isinstance(value, dict) and value.keys() == {"base64"}:
         return step == "base64"
-    return value is None or isinstance(value, dict | list)
+    return value is None or isinstance(value, _CONTAINERS)
 
 
 def _is_embedded_json(value: Any) -> bool:
@@ -377,11 +388,10 @@ def _matching_keys(content: Any, step: PathStep) -> Sequence[Any]:
         return range(len(content))
     if not isinstance(content, dict):
         return ()
-    return [
-        key
-        for key in content
-        if not isinstance(step, str) or _normalize_cached(key) == _normalize_cached(step)
-    ]
+    if not isinstance(step, str):
+        return list(content)
+    name = _normalize_cached(step)
+    return [key for key in content if _normalize_cached(key) == name]
 
 
 def _normalize_name(text: str) -> str:

@@ -76,6 +76,8 @@ class DeadLetterMasks(Masks):
             is_tombstone and any(rule.part is RecordPart.VALUE for rule in rules)
         )
 
+        found: list[Sequence[str] | None] = []  # `functools.cache` takes longer to set up than it saves.
+
         def is_hidden(name: str, value: bytes) -> bool:
             if name in _RAW_DATA_HEADERS or (key_rules and name in _KEY_HEADERS):
                 return True
@@ -83,7 +85,9 @@ class DeadLetterMasks(Masks):
                 return False
             if name in _MESSAGE_HEADERS:
                 return True
-            values = hidden_values()
+            if not found:
+                found.append(hidden_values())
+            values = found[0]
             if values is not None and _quotes(value, values):
                 return True
             return (masks_whole_value or lacks_value or values is None) and not any(

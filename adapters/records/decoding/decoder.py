@@ -7,7 +7,7 @@ from collections.abc import Callable, Iterator, Sequence
 from contextlib import suppress
 from copy import copy
 from dataclasses import replace
-from functools import cache, partial
+from functools import partial
 from itertools import repeat
 from typing import Any, Final
 
@@ -356,7 +356,7 @@ class Decoder:
         return self.masks.mask_headers(
             record.topic,
             record.headers,
-            cache(partial(self._hidden_values, record)),
+            partial(self._hidden_values, record),
             is_tombstone=record.value is None,
         )
 
