@@ -6,13 +6,13 @@ from collections.abc import Collection, Mapping, Sequence
 from functools import partial
 from typing import Final
 
-from ktui.adapters.changes.admin import AdminClient
-from ktui.adapters.changes.topics.configs import ConfigOwner, read_configs
+from ktui.adapters.client.client import KafkaClient
+from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.requests.broker_configs import describe_broker_configs
 from ktui.adapters.client.requests.config_values import ConfigValue
 from ktui.adapters.common.concurrency import gather_all
 from ktui.adapters.common.errors import AdapterError
-from ktui.adapters.common.formats import counted
 from ktui.adapters.live.oneshot import open_cluster
 from ktui.adapters.polling.scope import ALL_TOPICS, BROKERS
 from ktui.adapters.topic_diff.config_spread import differing_broker_configs
@@ -44,14 +44,17 @@ async def compare_brokers(
     async with open_cluster(target, scope=BROKERS if ids else ALL_TOPICS) as cluster:
         snapshot = await cluster.snapshot()
         brokers = sorted(ids or (broker.id for broker in snapshot.brokers))
-        results = await gather_all(_read(cluster.operator.admin, broker) for broker in brokers)
+        client = KafkaClient(cluster.pool, timeout_s=target.timeout_s)
+        results = await gather_all(_read(client, broker) for broker in brokers)
     found = dict(zip(brokers, results, strict=True))
     known = {broker: each for broker, each in found.items() if not isinstance(each, AdapterError)}
     errors = {broker: each for broker, each in found.items() if isinstance(each, AdapterError)}
     if errors and not known:
         raise next(iter(errors.values()))
     names = _select_names(known, keys, is_all=is_all)
-    same = f"No configs differ between the {counted(len(known), 'broker')} that responded."
+    same = f"No configs differ between {len(known)} brokers."
+    if len(known) == 1:
+        same = "There is only one broker to compare. Use --all to show its configs."
     report = Report(
         rows=names,
         gaps=[
@@ -74,9 +77,11 @@ async def compare_brokers(
     return print_report(report, as_json=as_json, as_csv=as_csv)
 
 
-async def _read(admin: AdminClient, broker: int) -> _Configs | AdapterError:
+async def _read(client: KafkaClient, broker: int) -> _Configs | AdapterError:
     try:
-        return await read_configs(admin, ConfigOwner.broker(broker))
+        return await client.on_broker(
+            ApiKey.DESCRIBE_CONFIGS, broker, partial(describe_broker_configs, broker_id=broker)
+        )
     except AdapterError as error:
         return error
 

@@ -204,9 +204,16 @@ def acls():
 
 
 def topic_list():
-    for name, topic in sorted(admin().list_topics().topics.items()):
-        if re.match(TOPIC, name):
-            print(name, len(topic.partitions), len(topic.partitions[0].replicas))
+    """Print the partitions, replicas and min ISR. confluent-kafka cannot read the sizes."""
+    from confluent_kafka.admin import ConfigResource
+
+    topics = {name: topic for name, topic in admin().list_topics().topics.items() if re.match(TOPIC, name)}
+    resources = [ConfigResource("topic", name) for name in sorted(topics)]
+    for resource, configs in results(admin().describe_configs(resources)).items():
+        partitions = topics[resource.name].partitions
+        print(
+            resource.name, len(partitions), len(partitions[0].replicas), configs["min.insync.replicas"].value
+        )
 
 
 def topic_configs():

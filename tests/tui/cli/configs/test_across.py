@@ -61,13 +61,13 @@ async def test_topics_are_grouped_by_value_and_source(
 
 
 async def test_brokers_show_only_what_may_differ_and_a_silent_broker_is_a_gap(monkeypatch, capsys) -> None:
-    async def read_configs(_, owner):
-        if owner.name == "3":
+    async def on_broker(_, api, broker, request):
+        if broker == 3:
             raise NoResponseError("hung")
-        same = "TRUE" if owner.name == "1" else "true"
-        return configs(ConfigSource.STATIC, node_id=owner.name, threads=owner.name, same=same, secret=None)
+        same = "TRUE" if broker == 1 else "true"
+        return configs(ConfigSource.STATIC, node_id=str(broker), threads=str(broker), same=same, secret=None)
 
-    monkeypatch.setattr(across_brokers, "read_configs", read_configs)
+    monkeypatch.setattr(KafkaClient, "on_broker", on_broker)
     assert await across_brokers.compare_brokers(TARGET, (), (), **JSON | {"as_json": False}) == 2
     out, err = capsys.readouterr()
     assert [line.split() for line in out.splitlines()[1:]] == [["secret", *"???"], ["threads", *"12?"]]
