@@ -5,7 +5,7 @@ from __future__ import annotations
 import gzip
 import json
 import re
-from collections.abc import Callable
+from collections.abc import Callable, Container
 from math import inf
 from typing import Final
 
@@ -83,11 +83,11 @@ def command(words: str, pattern: str, matches: int = 1, *, with_imports: bool = 
     return run
 
 
-def _tail(ktui: Process, topic: str, *options: str, code: int = 0) -> tuple[Counts, str]:
+def _tail(ktui: Process, topic: str, *options: str, codes: Container[int] = (0,)) -> tuple[Counts, str]:
     """Measure a tail without the imports that all tails need."""
     ktui.run("tail", "few", "--key", text_key(1).decode(), "--json", *BOOTSTRAP)
     with ktui.measure(round_trips=True) as counts:
-        output = ktui.run("tail", topic, *options, *(() if "-p" in options else BOOTSTRAP), code=code)
+        output = ktui.run("tail", topic, *options, *(() if "-p" in options else BOOTSTRAP), codes=codes)
     return counts, output
 
 
@@ -95,7 +95,7 @@ def search(topic: str, *options: str) -> Scenario:
     """Return a scenario that finds the wanted order at the end of its partition."""
 
     def run(ktui: Process) -> Counts:
-        counts, output = _tail(ktui, topic, *options, "--json")
+        counts, output = _tail(ktui, topic, *options, *("--all-partitions",) * ("--key" in options), "--json")
         values = [json.loads(line)["value"] for line in output.splitlines()]
         ktui.check(values == [order(WANTED).decode()], f"one match in {output[:500]}")
         return counts
@@ -112,8 +112,8 @@ def search_avro_key(ktui: Process) -> Counts:
 
 
 def miss_binary_key(ktui: Process) -> Counts:
-    """Search for a text that is no key, but is a part of every key."""
-    counts, output = _tail(ktui, "binary", "--key", "10000", "--all-partitions", "--json")
+    """Search for a text that is no key, but is a part of every key. The keys cannot be compared with it."""
+    counts, output = _tail(ktui, "binary", "--key", "10000", "--all-partitions", "--json", codes=(0, 2))
     ktui.check(not output, "no match")
     ktui.expect(str(_size("binary")))
     return counts

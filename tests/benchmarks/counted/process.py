@@ -8,7 +8,7 @@ import re
 import socket
 import subprocess
 import termios
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Container, Iterator
 from contextlib import ExitStack, closing, contextmanager
 from functools import cache
 from pathlib import Path
@@ -144,10 +144,10 @@ class Process(ExitStack):
         self._until(lambda: not self._is_busy, f"the end of {job}")
         return self._query("result")
 
-    def run(self, *arguments: str, code: int = 0) -> str:
+    def run(self, *arguments: str, codes: Container[int] = (0,)) -> str:
         """Run a ktui command, check its exit code and return its output."""
         actual, output = self.call("ktui", *arguments), self._output.read()
-        self.check(actual == code, f"exit code {code}, but got {actual} after {output[-500:]!r}")
+        self.check(actual in codes, f"exit code {codes}, but got {actual} after {output[-500:]!r}")
         return output
 
     def feed(self, data: bytes) -> None:
