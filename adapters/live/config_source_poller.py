@@ -28,6 +28,7 @@ from ktui.adapters.polling.topics import TopicsPoller
 if TYPE_CHECKING:
     from ktui.adapters.zookeeper.configs.last_values import LastValues
     from ktui.adapters.zookeeper.configs.reader import TopicConfigReader
+    from ktui.adapters.zookeeper.connection.protocol import ZkSession
 
 _MIN_PASS_S: Final = 3.0
 """Long enough for the open screen to repeat its own requests, and for a new topic to appear in the metadata."""
@@ -86,11 +87,15 @@ class ConfigSourcePoller(Poller):
             for name in removed:
                 reader.last_values.by_topic.pop(name, None)
 
+    async def session(self) -> ZkSession | None:
+        """Return the session with the discovered ensemble, if there can be one. Raises AdapterError."""
+        return await self._readers.get().connect(self.state.any_broker())
+
     async def is_zookeeper_working(self) -> bool | None:
         """Return what a discovered ensemble shows, or None if only a broker can tell."""
         reader = self._readers.get()
         with suppress(AdapterError):
-            if await reader.connect(self.state.any_broker()) is not None:
+            if await self.session() is not None:
                 return True
         return False if reader.suspects_outage and not self._policy.allows() else None
 

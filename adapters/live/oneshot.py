@@ -103,6 +103,11 @@ class OpenCluster:
         self._running = asyncio.create_task(cluster.run(with_connectors=with_connectors))
 
     @property
+    def live(self) -> LiveCluster[Any]:
+        """Return the cluster with its sources, for code that the console shares."""
+        return self._cluster
+
+    @property
     def target(self) -> ConnectionConfig:
         return self._cluster.target
 

@@ -6,7 +6,7 @@ import asyncio
 import time
 from collections import deque
 from collections.abc import Awaitable, Callable, Sequence
-from typing import Final
+from typing import Final, NamedTuple
 
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.requests.metadata_log import (
@@ -44,6 +44,14 @@ FetchSlice = Callable[[int], Awaitable[SnapshotSlice]]
 """A function that fetches the bytes of a snapshot from a given position."""
 
 
+class FirstLoad(NamedTuple):
+    """The point from which a follower has reported changes. `at` is by this host's clock."""
+
+    offset: int
+    at: float
+    cluster_id: str | None
+
+
 class LogFollower:
     """A reader that loads the metadata log and then follows it, emitting cluster events.
 
@@ -56,6 +64,7 @@ class LogFollower:
         self.must_load = True
         """Whether a full load is needed, because nothing is loaded or the image is unreliable."""
         self.leading = leading
+        self.first_load: FirstLoad | None = None
         self._poll_state = poll_state
         self._tail = LogTail(0, 0)
         self._high_watermark = _UNKNOWN
@@ -91,6 +100,7 @@ class LogFollower:
             reason = f"{gap}; changes from offset {previous_offset:,} to {self._tail.applied:,} are unknown"
             events.insert(0, Gap(stamp, reason))
         self.image, self.must_load = image, False
+        self.first_load = self.first_load or FirstLoad(self.offset, stamp.seen_at, self._cluster_id)
         sink([*events, *self._leader_change_events(stamp)])
 
     async def follow(self, sink: EventSink) -> None:

@@ -30,13 +30,22 @@ NO_LEADER: Final = "the controller quorum has no leader"
 class QuorumLeaderClient:
     """A client that sends requests to the quorum leader, trying each controller in turn if the leader is unknown."""
 
-    def __init__(self, pool: BrokerPool, controllers: ControllerDirectory) -> None:
+    def __init__(self, pool: BrokerPool, controllers: ControllerDirectory, lane: Lane = Lane.LOG) -> None:
         self.epoch = 0
         self.leader: int | None = None
         self.address: Address | None = None
         """The address of the node that last responded as the leader."""
         self._pool = pool
         self._controllers = controllers
+        self._lane = lane
+
+    def on_lane(self, lane: Lane) -> QuorumLeaderClient:
+        """Return a client for the same leader with its own connection, which no waiting fetch holds up."""
+        other = QuorumLeaderClient(self._pool, self._controllers, lane)
+        other.epoch = self.epoch
+        other.leader = self.leader
+        other.address = self.address
+        return other
 
     async def send(self, question: Callable[[Link, int], Awaitable[T]], *, wait_s: float = 0.0) -> T:
         """Call `question` with a link to the leader and the leader epoch, finding the leader first if necessary.
@@ -55,7 +64,7 @@ class QuorumLeaderClient:
                 continue
             tried[address] = self.epoch
             link = self._pool.link(
-                address, Lane.LOG, timeout_s=wait_s + RESPONSE_TIMEOUT_S, is_urgent=address == self.address
+                address, self._lane, timeout_s=wait_s + RESPONSE_TIMEOUT_S, is_urgent=address == self.address
             )
             try:
                 response = await question(link, self.epoch)

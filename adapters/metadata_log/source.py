@@ -72,6 +72,15 @@ class MetadataLogSource:
         self._has_caught_up = asyncio.Event()
         self._caught_up_at = 0.0
 
+    @property
+    def follower(self) -> LogFollower:
+        return self._follower
+
+    @property
+    def fault(self) -> str | None:
+        """Return why the log cannot be read, or None if no failure has lasted."""
+        return self._fault
+
     async def run(self, sink: EventSink) -> None:
         """Load and follow the log, passing its events to `sink` and retrying after failures, until cancelled."""
         self._sink = sink

@@ -218,6 +218,17 @@ class Player:
         self._start_at(self.tape.chapter_at(at - HISTORY_S), self.tape.chapter_at(at))
         self.play_until(at)
 
+    def skim(self, since: float, until: float) -> Iterator[float]:
+        """Play what the timeline needs from the chapter at `since` up to `until`, and yield the time of each step.
+
+        The timeline starts again after a gap, with a new `reducer`.
+        """
+        self._start_at(self.tape.chapter_at(since), self.tape.chapter_at(until))
+        yield self._last_at
+        while self._next is not None and self._next.at <= until:
+            self._play_next_step()
+            yield self._last_at
+
     def step_back(self) -> bool:
         """Go back to the previous significant change, and return whether there was one."""
         end, window_s = self.at, SHORT_SEEK_S

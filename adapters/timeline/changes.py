@@ -10,6 +10,7 @@ from functools import cached_property
 from typing import Final, TypeAlias
 
 from ktui.adapters.cluster.events import Stamp
+from ktui.adapters.cluster.partitions import NOT_LOADED
 from ktui.adapters.cluster.replica_sets import lookup_replicas
 from ktui.adapters.common.formats import counted
 from ktui.adapters.timeline.entries import EntryCause, EntryValue, TimelineEntry, event_time
@@ -83,6 +84,7 @@ class ChangeBlock:
             detail=_format_detail(kind, before, after, extra),
             seq=None if self.seq is None else self.seq + index,
             cause=self.cause,
+            lacks_before=before == NOT_LOADED,
         )
 
     def has_topic(self, name: str) -> bool:
@@ -155,7 +157,7 @@ class ChangeBlockBuilder:
 def _decode_value(kind: EventKind, number: int) -> EntryValue:
     """Convert a before or after column value to replica IDs, a broker ID or a partition count, by event kind."""
     if kind in ISR_KINDS or kind in REASSIGNMENT_KINDS:
-        return None if number == ABSENT else lookup_replicas(number)
+        return None if number < 0 else lookup_replicas(number)
     if kind in LEADER_KINDS:
         return number if number >= 0 else None
     return number if number >= 0 and kind is EventKind.PARTITIONS_ADDED else None

@@ -40,6 +40,10 @@ class TimelineEntry:
     connector: str | None = None
     tasks: tuple[int, ...] = ()
     """The affected connector tasks. Empty means the connector itself, or all of its failures."""
+    lacks_before: bool = False
+    """Whether the state before the change is unknown, so that `before` does not mean "no leader"."""
+    is_last_only: bool = False
+    """Whether the source keeps only the last change of this kind, so that earlier ones are unknown."""
 
     @property
     def at(self) -> float:

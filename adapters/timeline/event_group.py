@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from bisect import bisect_right
 from collections.abc import Iterator, Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, fields
 from functools import cached_property
 from itertools import accumulate
 
@@ -67,6 +67,18 @@ class EventGroup:
     def has_topic(self, name: str) -> bool:
         """Return whether any entry concerns this topic."""
         return any(part.has_topic(name) for part in self.parts)
+
+
+@dataclass(frozen=True, eq=False)
+class Unfinished(EventGroup):
+    """An earlier group that was still open when its source ended. Any later steps are in another group."""
+
+
+def unfinished(group: EventGroup) -> EventGroup:
+    """Return the group as it appears once its source has ended. A closed group is returned as it is."""
+    if not group.is_open:
+        return group
+    return Unfinished(**{each.name: getattr(group, each.name) for each in fields(group)} | {"is_open": False})
 
 
 @dataclass(frozen=True, eq=False)

@@ -42,6 +42,10 @@ class EventKind(StrEnum):
     """The new leader was not in the last ISR seen, but it may have rejoined between two polls."""
     VOTER_ADDED = "voter-added"
     VOTER_REMOVED = "voter-removed"
+    ISR_CHANGED = "isr-changed"
+    """The ISR before the change is unknown, so it may have shrunk or expanded."""
+    LEADER_EPOCH_CHANGED = "leader-epoch-changed"
+    """Leader epochs of a broker's preferred partitions changed at some time after that of the entry."""
 
 
 KINDS: Final = tuple(EventKind)
@@ -58,7 +62,7 @@ BROKER_UP_KINDS: Final = frozenset(
 """The events in which a broker comes up, joining ISRs and gaining leadership."""
 UNCLEAN: Final = frozenset({EventKind.UNCLEAN_ELECTION, EventKind.POSSIBLY_UNCLEAN_ELECTION})
 LEADER_KINDS: Final = frozenset({EventKind.LEADER_MOVED, EventKind.LEADER_LOST, *UNCLEAN})
-ISR_KINDS: Final = frozenset({EventKind.ISR_SHRANK, EventKind.ISR_EXPANDED})
+ISR_KINDS: Final = frozenset({EventKind.ISR_SHRANK, EventKind.ISR_EXPANDED, EventKind.ISR_CHANGED})
 REASSIGNMENT_KINDS: Final = frozenset({EventKind.REASSIGNMENT_STARTED, EventKind.REASSIGNMENT_FINISHED})
 CONNECTOR_KINDS: Final = frozenset({EventKind.CONNECTOR_FAILED, EventKind.CONNECTOR_RECOVERED})
 TOPIC_KINDS: Final = frozenset({EventKind.TOPIC_CREATED, EventKind.TOPIC_DELETED, EventKind.PARTITIONS_ADDED})

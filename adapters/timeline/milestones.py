@@ -34,6 +34,8 @@ class Milestone(EventGroup):
     origin_id: int
     """The ID of the group that contains the same entries."""
     origin_broker: int
+    begins_origin: float = inf
+    """The place of that group in the order of reporting, if this milestone happened before the group's cause."""
 
     @property
     def broker(self) -> int:
@@ -65,7 +67,8 @@ def _sequence(group: EventGroup) -> tuple[float, float]:
 
     A controller election can begin the very outage that it is filed under. Their times then decide.
     """
-    return min((part.seq for part in group.parts[:2] if part.seq is not None), default=inf), group.started_at
+    first = min((part.seq for part in group.parts[:2] if part.seq is not None), default=inf)
+    return min(first, group.begins_origin if isinstance(group, Milestone) else inf), group.started_at
 
 
 def _milestones(group: EventGroup, broker: int) -> Iterator[Milestone]:
@@ -90,6 +93,7 @@ def _milestones(group: EventGroup, broker: int) -> Iterator[Milestone]:
             counts: Counter[EventKind] = Counter()
             for part in parts:
                 counts.update(part.counts)
+            is_earlier = head not in (None, back) and parts[0].at < group.started_at
             yield Milestone(
                 id=-(group.id * _MAX_PER_GROUP + number),
                 head=head,
@@ -99,6 +103,7 @@ def _milestones(group: EventGroup, broker: int) -> Iterator[Milestone]:
                 last_at=parts[-1].at,
                 origin_id=group.id,
                 origin_broker=broker,
+                begins_origin=_sequence(group)[0] if is_earlier else inf,
             )
 
 

@@ -89,6 +89,11 @@ class Timeline:
         self.view = self._incidents.store.snapshot()
 
     @property
+    def incidents(self) -> IncidentTracker:
+        """Return the tracker, for a source that has changes but no states to compare."""
+        return self._incidents
+
+    @property
     def due(self) -> float | None:
         """Return the clock time by which `settle` must be called, or None if no entry is held back."""
         return self._incidents.due
@@ -135,7 +140,7 @@ class Timeline:
         self.elections.record(differ.unclean)
         self._new_topics.update(differ.fresh)
         for old, new in differ.recreated:
-            ids = (_format_topic_id(old.id), _format_topic_id(new.id))
+            ids = (format_topic_id(old.id), format_topic_id(new.id))
             self._incidents.add(
                 TimelineEntry(EventKind.TOPIC_RECREATED, stamp, topic=new.name, before=ids[0], after=ids[1]),
                 "recreated",
@@ -318,7 +323,7 @@ def _settings_as_configs(settings: TopicSettings) -> dict[str, str | None]:
     return {name: None if value is None else str(value) for name, value in values.items()}
 
 
-def _format_topic_id(topic_id: bytes | None) -> str | None:
+def format_topic_id(topic_id: bytes | None) -> str | None:
     """Format a topic ID as unpadded URL-safe Base64, as Kafka's own tools do."""
     return None if topic_id is None else urlsafe_b64encode(topic_id).rstrip(b"=").decode("ascii")
 

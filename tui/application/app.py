@@ -86,6 +86,7 @@ if TYPE_CHECKING:
 
 MIN_SIZE: Final = Size(*startup_preview.MIN_TERMINAL_SIZE)
 PRELOAD_DEADLINE_S: Final = 3.0
+_PAST_POLL_S: Final = 0.2
 TOO_SMALL: Final = (
     f"This window is too small. ktui needs at least {MIN_SIZE.width} x "
     f"{MIN_SIZE.height} (80 x 24 is recommended)."
@@ -142,6 +143,7 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
         self._throttle = UpdateThrottle()
         self._is_waiting = False
         self._preload_timer: Timer | None = None
+        self._past_timer: Timer | None = None
         self._may_change = False
         self._mask_rules = settings.mask_rules
         self._redraw_schedule = RedrawSchedule(self.state.monotonic)
@@ -211,6 +213,7 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
         if self._heartbeat is not None:
             self._heartbeat.stop()
         self.state.past_traffic.stop()
+        self.state.past_events.stop()
         self.state.memory.close()
         if not self.wants_another_cluster:  # The cluster list keeps using the feed.
             self.state.feed.stop(0)
@@ -245,6 +248,7 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
             return
         if self._preload_timer is not None and state.snapshot.is_loaded:
             self.call_after_refresh(self._load_other_screens)
+            self.call_after_refresh(self._load_earlier_events)
         if not is_same_except_quorum(shown.snapshot, state.snapshot):
             self.show_all()
         elif not state.is_same(replace(shown, snapshot=state.snapshot)):
@@ -376,9 +380,7 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
             self._apply_pending_state()
         if not self._is_leaving:  # Otherwise the next screen or the exit reports them.
             show_interruptions(self)
-        if self.state.memory.poll():
-            self.command_bar.prepend_history(self.state.memory.commands)
-            self.show_all()
+        self._load_earlier_events()
         has_lock_changed = self.state.settings.may_change is not self._may_change
         if has_lock_changed:
             self.show_keys()
@@ -386,6 +388,21 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
             self._redraw_live_values(with_tabs=has_lock_changed)
         else:
             self._pinned_tail.follow(self.state)
+
+    def _load_earlier_events(self) -> None:
+        """Show the saved runs and the past once they are loaded, and check again soon until then."""
+        state = self.state
+        if state.memory.poll():
+            self.command_bar.prepend_history(state.memory.commands)
+            self.show_all()
+        if state.is_paused:
+            return
+        if state.past_events.poll(state.cluster_state):
+            self.show_all()
+        if self._past_timer is not None:
+            self._past_timer.stop()
+        if self._ticks and state.past_events.is_loading:
+            self._past_timer = self.set_timer(_PAST_POLL_S, self._load_earlier_events)
 
     def _redraw_live_values(self, *, with_tabs: bool = True) -> None:
         """Redraw rates, groups, events and times when the cluster metadata has not changed."""

@@ -23,6 +23,8 @@ EXAMPLES: Final[Mapping[str, tuple[str, ...]]] = {
     "events": (
         "ktui events -b broker1:9092",
         "ktui events --json -p prod > events.jsonl",
+        "# Print what happened in the last hour, and exit",
+        "ktui events --since 1h --live-log -p prod",
     ),
     "watch": (
         "# Serve metrics for all profiles at http://127.0.0.1:9308/metrics",

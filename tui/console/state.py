@@ -25,6 +25,7 @@ from ktui.tui.actions.commands import BY_NAME, key_text
 from ktui.tui.actions.resource_types import SAMPLE_COMMANDS
 from ktui.tui.cells.rates import RateRenderer, shared_scale_max
 from ktui.tui.console.feed import FeedPort, PlayerPort, RecordSource
+from ktui.tui.console.past_events import PastEvents
 from ktui.tui.console.past_traffic import PastTrafficSource
 from ktui.tui.console.recordings import OpenedRecording
 from ktui.tui.console.saved.memory import ConsoleMemory
@@ -92,6 +93,7 @@ class ConsoleState:
         )
         remembers = settings.remembers and player is None
         self.memory = ConsoleMemory(default_state_directory() / "consoles" if remembers else None, clock)
+        self.past_events = PastEvents(feed, settings, self.memory, is_live=player is None)
         self.tail: BackgroundTail | None = None
         """The tail that the Records screen opened last."""
         self._clock = clock if player is None else player.clock
@@ -150,6 +152,11 @@ class ConsoleState:
     @property
     def timeline(self) -> TimelineSnapshot:
         return self.memory.timeline(self._shown.timeline)
+
+    @property
+    def timeline_with_past(self) -> TimelineSnapshot:
+        """Return the timeline with the events that were read from before the console opened."""
+        return self.past_events.timeline(self._shown.timeline) or self.timeline
 
     @property
     def connectors(self) -> ConnectorsSnapshot:

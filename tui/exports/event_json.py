@@ -6,7 +6,9 @@ import json
 from datetime import UTC, datetime
 from typing import Any
 
+from ktui.adapters.past.model import Past
 from ktui.adapters.timeline.entries import EntryValue, TimelineEntry
+from ktui.adapters.timeline.kinds import EventKind
 
 OBSERVED = "observed"
 """The marker in `detail` for a change that was detected by comparing two responses."""
@@ -22,12 +24,13 @@ def entry_document(entry: TimelineEntry) -> dict[str, Any]:
     cause = entry.cause
     happened_at = entry.stamp.happened_at
     detail = [entry.detail] if entry.detail else []
-    if entry.is_observed:
+    is_bound = entry.kind is EventKind.LEADER_EPOCH_CHANGED
+    if entry.is_observed and not is_bound:
         detail.append(OBSERVED)
     document = {
         "seq": entry.seq,
         "at": None if happened_at is None else format_timestamp(happened_at),
-        "seen_at": format_timestamp(entry.stamp.seen_at),
+        "after" if is_bound else "seen_at": format_timestamp(entry.stamp.seen_at),
         "kind": str(entry.kind),
         "broker": entry.broker,
         "topic": entry.topic,
@@ -40,8 +43,23 @@ def entry_document(entry: TimelineEntry) -> dict[str, Any]:
             {"seq": cause.seq, "kind": str(cause.kind), "broker": cause.broker}
         ),
         "detail": ", ".join(detail) or None,
+        "last_only": entry.is_last_only or None,
     }  # fmt: skip
     return _drop_none(document)
+
+
+def coverage_line(past: Past) -> str:
+    """Serialize the source, period and limits of the past as one line of JSON."""
+    document = {
+        "kind": "coverage",
+        "source": past.source,
+        "begins_at": format_timestamp(past.begins_at),
+        "ends_at": format_timestamp(past.ends_at),
+        "unknown": list(past.unknown) if past.source else ["everything"],
+        "notes": list(past.notes),
+        "sampled_partitions": past.sampled,
+    }
+    return json.dumps(_drop_none(document), ensure_ascii=False)
 
 
 def _drop_none(document: dict[str, Any]) -> dict[str, Any]:

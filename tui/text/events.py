@@ -8,7 +8,7 @@ from typing import Final
 from ktui.adapters.cluster.events import SourceName
 from ktui.adapters.common.formats import counted
 from ktui.adapters.timeline.entries import EntryValue, TimelineEntry
-from ktui.adapters.timeline.event_group import EventGroup
+from ktui.adapters.timeline.event_group import EventGroup, Unfinished
 from ktui.adapters.timeline.kinds import (
     BROKER_UP_KINDS,
     CONNECTOR_KINDS,
@@ -29,10 +29,13 @@ from ktui.widgets.text.cells import Tone
 
 OBSERVED: Final = "≈"
 """The prefix for an approximate time, which is only known to lie between two polls."""
+AFTER: Final = ">"
+"""The prefix for a time that is only a lower bound."""
 MAX_LISTED_TOPICS: Final = 3
 """The maximum number of topics that are listed by name."""
 
 MAX_SCANNED_ENTRIES: Final = 100
+_UNFINISHED: Final = "was ongoing"
 _SOURCES: Final = {"poll": "broker metadata", "zookeeper": "ZooKeeper"}
 
 _BROKER_VERBS: Final = {
@@ -49,6 +52,7 @@ _COUNT_LABELS: Final = {
     EventKind.LEADER_LOST: ("leader lost", "leaders lost"),
     EventKind.LEADER_MOVED: ("leader moved", "leaders moved"),
     EventKind.ISR_SHRANK: ("ISR shrink", "ISR shrinks"),
+    EventKind.ISR_CHANGED: ("ISR change", "ISR changes"),
     EventKind.ISR_EXPANDED: ("ISR expansion", "ISR expansions"),
     EventKind.CONTROLLER_MOVED: ("controller change", "controller changes"),
     EventKind.REASSIGNMENT_STARTED: ("reassignment started", "reassignments started"),
@@ -144,6 +148,8 @@ def _describe_reassignment(entry: TimelineEntry) -> str:
 def _describe_other_event(entry: TimelineEntry, detail: str) -> str:
     """Describe a controller, quorum, topic recreation, config, ACL, feature, data source or gap event."""
     match entry.kind:
+        case EventKind.CONTROLLER_MOVED if entry.lacks_before:
+            return _append_detail(f"controller {_format_value(entry.after)} elected", detail)
         case EventKind.CONTROLLER_MOVED if entry.before == entry.after:
             return _append_detail(f"controller {_format_value(entry.after)} re-elected", detail)
         case EventKind.CONTROLLER_MOVED:
@@ -158,6 +164,10 @@ def _describe_other_event(entry: TimelineEntry, detail: str) -> str:
             )
         case EventKind.TOPIC_RECREATED:
             return f"topic recreated, ID {_format_transition(entry)}"
+        case EventKind.LEADER_EPOCH_CHANGED:
+            return f"leader epochs changed on {detail} (restart, election or reassignment)"
+        case EventKind.CONFIG_CHANGED if entry.is_last_only:
+            return "config last changed"
         case EventKind.CONFIG_CHANGED:
             return f"{detail} {_describe_config_change(entry)}"
         case EventKind.ACL_CHANGED:
@@ -190,7 +200,7 @@ def _append_detail(text: str, detail: str) -> str:
 def _format_transition(entry: TimelineEntry) -> str:
     """Format an entry's old and new values as `before → after`."""
     before = _format_value(entry.before) if entry.before is not None else None
-    if before is None and entry.kind not in LEADER_KINDS:
+    if before is None and (entry.lacks_before or entry.kind not in LEADER_KINDS):
         return f"→ {_format_value(entry.after)}"
     return f"{before or 'none'} → {_format_value(entry.after)}"
 
@@ -214,9 +224,16 @@ def _format_value(value: EntryValue) -> str:
     return safe(str(value))
 
 
+def time_mark(event: TimelineEntry | EventGroup) -> str:
+    """Return the one-cell prefix that says how exact an event's time is."""
+    if EventKind.LEADER_EPOCH_CHANGED in event.counts:
+        return AFTER
+    return OBSERVED if event.is_observed else " "
+
+
 def format_entry_time(entry: TimelineEntry, times: TimeFormatter, now: float) -> str:
     """Format an entry's time, with a `≈` prefix if it is approximate."""
-    return f"{OBSERVED if entry.is_observed else ' '}{times.exact(entry.at, now)}"
+    return f"{time_mark(entry)}{times.exact(entry.at, now)}"
 
 
 # -- event groups ---------------------------------------------------------------------------------------
@@ -254,7 +271,7 @@ def _reassignment_title(group: EventGroup, head: TimelineEntry) -> str:
     ]
     common = frozenset.intersection(*removed_sets) if removed_sets else frozenset()
     source = f" from broker {min(common)}" if len(common) == 1 else ""
-    return f"{label} {'being ' if group.is_open else ''}reassigned{source}"
+    return f"{label} {'being ' if group.is_open or isinstance(group, Unfinished) else ''}reassigned{source}"
 
 
 def _removed_replicas(entry: TimelineEntry) -> frozenset[int]:
@@ -287,6 +304,8 @@ def _broker_verb(group: EventGroup, head: TimelineEntry) -> str:
 
 def _entry_verb(entry: TimelineEntry) -> str:
     """Return the verb for one broker event."""
+    if entry.kind is EventKind.BROKER_JOINED and entry.lacks_before:
+        return "registered"  # The broker may be new, restarted, or only have a new ZooKeeper session.
     if entry.kind is EventKind.BROKER_RESTARTED and entry.stamp.source is SourceName.ZOOKEEPER:
         return "re-registered"  # A broker whose session has only expired gets a new epoch too.
     return _BROKER_VERBS[entry.kind]
@@ -321,7 +340,7 @@ def describe_consequences(group: EventGroup) -> str:
         counts[EventKind.LEADER_MOVED] = _leader_moves_before_return(group, group.back.at) or counts.get(
             EventKind.LEADER_MOVED, 0
         )
-    if group.head.kind in _BROKER_VERBS and counts.get(EventKind.ISR_SHRANK):
+    if group.head.kind in _BROKER_VERBS and counts.keys() & {EventKind.ISR_SHRANK, EventKind.ISR_CHANGED}:
         counts.pop(EventKind.ISR_EXPANDED, None)
     if group.head.kind is EventKind.REASSIGNMENT_STARTED:
         counts.pop(EventKind.REASSIGNMENT_STARTED, None)
@@ -364,7 +383,7 @@ def describe_outcome(group: EventGroup, now: float | None = None) -> str:
             return ""  # The departure and return were observed together, before any replica reflected them.
         return f"resolved after {_format_duration(duration)}" if had_impact else ""
     if not group.is_open:
-        return ""
+        return _UNFINISHED if isinstance(group, Unfinished) else ""
     return "ongoing" if now is None else f"ongoing for {age(now - group.started_at)}"
 
 
@@ -375,7 +394,7 @@ def short_outcome(group: EventGroup, now: float) -> str:
             return text
         word = "done" if group.head and group.head.kind is EventKind.REASSIGNMENT_STARTED else "resolved"
         return f"{word} {age(group.healed_at - group.started_at)}"
-    return f"ongoing {age(now - group.started_at)}" if group.is_open else ""
+    return f"ongoing {age(now - group.started_at)}" if group.is_open else describe_outcome(group)
 
 
 def _format_duration(seconds: float) -> str:

@@ -12,7 +12,7 @@ from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.protocol.error_codes import error_for_code
 from ktui.adapters.client.requests.offsets.chunks import chunk_partitions
 from ktui.adapters.client.requests.offsets.wire import DEBUGGING_REPLICA, EARLIEST_LOCAL, FIRST_VERSIONS
-from ktui.adapters.client.types import OffsetSpec
+from ktui.adapters.client.types import OffsetSpec, TopicPartition
 from ktui.adapters.common.errors import RequestError
 
 _NO_REPLICA: Final = -1
@@ -64,6 +64,31 @@ async def list_offsets(
     for name, error in denials.remembered.items():
         found[name] = dict.fromkeys(partitions[name], error)
     return found
+
+
+async def leader_epochs_at(
+    link: Link, times: Mapping[TopicPartition, int]
+) -> dict[TopicPartition, tuple[int, int]]:
+    """Return the timestamp and leader epoch of the first record at or after each partition's time in ms.
+
+    Partitions without such a record, or with an error, are omitted.
+    """
+    by_topic: dict[str, list[dict[str, int]]] = {}
+    for (topic, index), at in times.items():
+        by_topic.setdefault(topic, []).append({"partition_index": index, "timestamp": at})
+    request = {
+        "replica_id": _NO_REPLICA,
+        "isolation_level": _READ_UNCOMMITTED,
+        "topics": [{"name": name, "partitions": partitions} for name, partitions in by_topic.items()],
+        "timeout": _REMOTE_TIMEOUT,
+    }
+    response = await exchange(link, ApiKey.LIST_OFFSETS, request)
+    return {
+        (topic.name, part.partition_index): (part.timestamp, part.leader_epoch)
+        for topic in response.topics
+        for part in topic.partitions
+        if not part.error_code and part.offset >= 0 and getattr(part, "leader_epoch", -1) >= 0
+    }
 
 
 async def replica_end_offsets(

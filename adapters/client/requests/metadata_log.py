@@ -265,6 +265,7 @@ async def fetch_log(
     high_watermark: int,
     cluster_id: str | None,
     wait_s: float,
+    max_bytes: int = _MAX_FETCH_BYTES,
 ) -> FetchedLog:
     """Fetch the metadata log from an offset, waiting up to `wait_s` for new records.
 
@@ -274,13 +275,13 @@ async def fetch_log(
         "current_leader_epoch": leader_epoch,
         "fetch_offset": offset,
         "last_fetched_epoch": last_epoch,
-        "partition_max_bytes": _MAX_FETCH_BYTES,
+        "partition_max_bytes": max_bytes,
         "high_watermark": high_watermark,
     }
     request = {
         "cluster_id": cluster_id,
         "max_wait": timedelta(seconds=wait_s),
-        "max_bytes": _MAX_FETCH_BYTES,
+        "max_bytes": max_bytes,
         "topics": [{"topic_id": _TOPIC, "partitions": [partition]}],
     }
     with unless_denied(link, ApiKey.FETCH):

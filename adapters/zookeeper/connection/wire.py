@@ -33,8 +33,8 @@ _INT: Final = Struct("!i")
 _HEADER: Final = Struct("!iBi")
 _RESULT_HEADER: Final = Struct("!iBii")
 """The header of one result and the length of its data."""
-_STAT: Final = Struct("!qq8xqi24xq")
-"""The czxid, mzxid, mtime, version and pzxid of a stat. The rest of its 68 bytes is skipped."""
+_STAT: Final = Struct("!qqqqi24xq")
+"""The czxid, mzxid, ctime, mtime, version and pzxid of a stat. The rest of its 68 bytes is skipped."""
 _EVENT: Final = Struct("!iii")
 """The type, state and path length of a watch event."""
 END: Final = _HEADER.pack(-1, 1, -1)
@@ -61,6 +61,8 @@ class ZNode(NamedTuple):
     """The time of the last write, in milliseconds since the epoch by the server's clock."""
     pzxid: int = -1
     """The ID of the transaction that last created or deleted a child."""
+    ctime: int = 0
+    """The time of creation, by the same clock as `mtime`."""
 
     @property
     def written_at(self) -> float | None:
@@ -143,8 +145,8 @@ def _unpack_nodes(response: bytes, offset: int, limit: int) -> tuple[list[ZNode]
         offset += _RESULT_HEADER.size
         if kind == GET_DATA:
             stop = offset + length if length > 0 else offset
-            czxid, mzxid, mtime, version, pzxid = _STAT.unpack_from(response, stop)
-            nodes.append(make(ZNode, (response[offset:stop], version, czxid, mzxid, 0, mtime, pzxid)))
+            czxid, mzxid, ctime, mtime, version, pzxid = _STAT.unpack_from(response, stop)
+            nodes.append(make(ZNode, (response[offset:stop], version, czxid, mzxid, 0, mtime, pzxid, ctime)))
             offset = stop + _STAT.size
         elif kind == -1:
             nodes.append(ZNode(b"", error=length or error))
@@ -157,8 +159,8 @@ def decode_get_data(response: bytes) -> ZNode:
     """Decode a getData response into a `ZNode`."""
     (length,) = _INT.unpack_from(response, 0)
     stop = _INT.size + max(length, 0)
-    czxid, mzxid, mtime, version, pzxid = _STAT.unpack_from(response, stop)
-    return ZNode(response[_INT.size : stop], version, czxid, mzxid, 0, mtime, pzxid)
+    czxid, mzxid, ctime, mtime, version, pzxid = _STAT.unpack_from(response, stop)
+    return ZNode(response[_INT.size : stop], version, czxid, mzxid, 0, mtime, pzxid, ctime)
 
 
 def build_multi_read_response(responses: Iterable[bytes | int]) -> bytes:

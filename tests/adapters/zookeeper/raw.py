@@ -11,7 +11,7 @@ from ktui.adapters.zookeeper.connection.wire import ZNode
 def stat(node: ZNode) -> bytes:
     return struct.pack(
         "!qqqqiiiqiiq",
-        node.czxid, node.mzxid, 1_700_000_000_000, node.mtime, node.version, 3, 4, 5, len(node.data), 6, node.pzxid,
+        node.czxid, node.mzxid, node.ctime, node.mtime, node.version, 3, 4, 5, len(node.data), 6, node.pzxid,
     )  # fmt: skip
 
 

@@ -9,12 +9,15 @@ from itertools import islice
 from typing import Final, Protocol
 
 from ktui.adapters.parsing.timestamps import iso_utc
+from ktui.adapters.past.model import Past
 from ktui.adapters.timeline.entries import EntryBatch, TimelineEntry
 from ktui.adapters.timeline.event_group import EventGroup
+from ktui.adapters.timeline.numbering import renumbered
 from ktui.adapters.timeline.timeline import Timeline
 from ktui.tui.cli.colour import colourise, supports_colour
-from ktui.tui.exports.event_json import entry_line
-from ktui.tui.text.events import OBSERVED, event_group_tone, summarize_event_group
+from ktui.tui.exports.event_json import coverage_line, entry_line
+from ktui.tui.text.events import event_group_tone, summarize_event_group, time_mark
+from ktui.tui.text.past_events import describe_coverage
 from ktui.widgets.text.cells import Tone
 
 MAX_LINES_PER_WRITE: Final = 1_000
@@ -94,16 +97,29 @@ class GroupedEventPrinter:
                 continue
             self._printed[group.id] = group
             if previous is None or summarize_event_group(previous) != summarize_event_group(group):
-                yield self._format_group(group)
+                yield format_group(group, is_coloured=self._is_coloured)
         current_ids = {group.id for group in groups}
         self._printed = {key: group for key, group in self._printed.items() if key in current_ids}
 
-    def _format_group(self, group: EventGroup) -> str:
-        """Format an event group as one line with its start time."""
-        timestamp = iso_utc(round(group.started_at * 1000))
-        mark = OBSERVED if group.is_observed else " "
-        tone = event_group_tone(group)
-        text = colourise(
-            summarize_event_group(group), tone, is_coloured=self._is_coloured and tone is not Tone.NORMAL
-        )
-        return f"{timestamp}{mark} {text}"
+
+def format_group(group: EventGroup, *, is_coloured: bool) -> str:
+    """Format an event group as one line with its start time."""
+    tone = event_group_tone(group)
+    text = colourise(summarize_event_group(group), tone, is_coloured=is_coloured and tone is not Tone.NORMAL)
+    return f"{iso_utc(round(group.started_at * 1000))}{time_mark(group)} {text}"
+
+
+def past_json_lines(past: Past) -> Iterator[str]:
+    """Yield the coverage, and then each change in the order of time, with causes before their effects."""
+    yield coverage_line(past)
+    groups = renumbered(past.groups, first_id=1, first_seq=1)
+    for part in sorted((part for group in groups for part in group.parts), key=lambda part: part.seq or 0):
+        yield from map(entry_line, map(part.entry, range(part.size)))
+
+
+def past_text_lines(past: Past) -> Iterator[str]:
+    """Yield the coverage, and then each event group."""
+    yield describe_coverage(past, lambda at: iso_utc(round(at * 1000)))
+    is_coloured = supports_colour()
+    for group in sorted(past.groups, key=lambda group: group.started_at):
+        yield format_group(group, is_coloured=is_coloured)

@@ -2,6 +2,7 @@
 
 A gap means that rows may be missing or that a count may be low. These are not gaps: a cell that is shown as
 unknown, a limit that the user set, what Kafka hides by ACLs, and an optional read that is denied or unsupported.
+`events --since` exits 0 with any gaps, because every source has some, and its first line states them.
 """
 
 from __future__ import annotations

@@ -16,7 +16,7 @@ from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.formats import counted
 from ktui.adapters.live.broker_lookup import create_broker_lookup
 from ktui.adapters.parsing.duration_text import format_exact_duration
-from ktui.adapters.parsing.timestamps import format_timestamp_ms, iso_utc, parse_timestamp_ms
+from ktui.adapters.parsing.timestamps import format_timestamp_ms, iso_utc
 from ktui.adapters.rates.past.history import TrafficHistory, TrafficQuery
 from ktui.adapters.rates.past.model import Doubt, PastTraffic, TrafficSeries, TrafficStep, step_boundaries
 from ktui.past_rate import PastEstimate
@@ -25,6 +25,7 @@ from ktui.tui.cli.progress_line import ProgressLine
 from ktui.tui.cli.reports.printer import print_report
 from ktui.tui.cli.reports.report import ROWS, Report
 from ktui.tui.cli.selection import expand_patterns, report_unmatched, unmatched_errors
+from ktui.tui.cli.since import parse_since
 from ktui.tui.text.formats import rate
 from ktui.tui.text.past_traffic import traffic_notes
 from ktui.tui.text.sanitise import safe
@@ -46,14 +47,7 @@ _LEGENDS: Final = {Glyphs.BLOCKS: "░ estimate   · unknown", Glyphs.ASCII: "/ 
 
 def parse_period(since: str, step_s: float | None, now_ms: int) -> tuple[int, int]:
     """Return the start of the period and the length of a step, in ms. Raises UsageError."""
-    try:
-        since_ms = parse_timestamp_ms(since, now_ms, UTC)
-    except ValueError as error:
-        raise click.UsageError(f"--since: {error}") from None
-    if not 0 <= since_ms < now_ms:
-        raise click.UsageError(
-            f"--since {safe(since)} is not between 1970 and now. Use a past time, such as 6h."
-        )
+    since_ms = parse_since(since, now_ms)
     length_s = (now_ms - since_ms) / 1000
     if step_s is None:
         step_s = next(step for step in TIME_STEPS_S if length_s <= _DEFAULT_STEPS * step)

@@ -2,16 +2,19 @@
 
 from __future__ import annotations
 
-from collections import defaultdict
-from collections.abc import Iterator, Mapping, Sequence
+from collections import Counter, defaultdict
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
-from itertools import accumulate, dropwhile
-from typing import Final
+from itertools import dropwhile, filterfalse
+from typing import Final, NamedTuple
 
 from ktui.adapters.cluster.events import SourceName, Stamp
-from ktui.adapters.timeline.entries import TimelineEntry
-from ktui.adapters.timeline.event_group import EventGroup, TimelineSnapshot
-from ktui.adapters.timeline.kinds import EventKind
+from ktui.adapters.past.model import Past
+from ktui.adapters.timeline.entries import EntryBatch, TimelineEntry
+from ktui.adapters.timeline.event_group import EventGroup, TimelineSnapshot, unfinished
+from ktui.adapters.timeline.incident import with_sequence
+from ktui.adapters.timeline.kinds import BROKER_DOWN_KINDS, BROKER_UP_KINDS, EventKind
+from ktui.adapters.timeline.numbering import renumbered
 from ktui.tui.console.saved.run import MAX_GROUPS, Run
 from ktui.tui.text.formats import age
 
@@ -21,6 +24,12 @@ _FIRST_ID: Final = 1 << 40
 _SAME_CHANGE_S: Final = 120.0
 """How far apart two consoles can notice the same change."""
 
+_MISSED_BY_POLLING: Final = frozenset(
+    {EventKind.CONFIG_CHANGED, EventKind.ACL_CHANGED, EventKind.FEATURE_CHANGED}
+)
+"""The kinds of changes that a running console may not have seen."""
+
+Period = tuple[float, float]
 _Change = tuple[EventKind, int | None, str | None, int | None, str | None]
 
 
@@ -37,6 +46,13 @@ class Gap(EventGroup):
     """A time for which no events are known. It counts as resolved, because it is not a fault of the cluster."""
 
 
+class JoinedPast(NamedTuple):
+    """All events from before this run, and those among them that only the past has."""
+
+    history: tuple[EventGroup, ...]
+    added: tuple[EventGroup, ...]
+
+
 def with_history(live: TimelineSnapshot, history: Sequence[EventGroup]) -> TimelineSnapshot:
     """Return the live timeline with the history before it."""
     if not history:
@@ -49,8 +65,62 @@ def join_runs(runs: Sequence[Run], until: float) -> tuple[EventGroup, ...]:
     """Return the recent events that were seen before `until`, oldest first, and the gaps between them."""
     newest = sorted(_newest_first(runs, until), key=_seen_at, reverse=True)[:MAX_GROUPS]
     groups = list(dropwhile(lambda group: isinstance(group, Gap), reversed(newest)))
-    numbers = _sequence_numbers(groups)
-    return tuple(_renumbered(group, _FIRST_ID + index, numbers[index]) for index, group in enumerate(groups))
+    return _numbered(groups)
+
+
+def join_past(history: Sequence[EventGroup], runs: Sequence[Period], past: Past) -> JoinedPast:
+    """Return the history with the changes of the past that no earlier run has saved."""
+    known: defaultdict[_Change, list[float]] = defaultdict(list)
+    for entry in (entry for group in history for entry in _entries(group)):
+        known[_change(entry)].append(entry.stamp.seen_at)
+    moved_at = max((group.last_at for group in history if EventKind.LEADER_MOVED in group.counts), default=0)
+
+    def is_new(part: EntryBatch) -> bool:
+        at, entry = part.stamp.seen_at, part.entry(0)
+        if entry.kind is EventKind.LEADER_EPOCH_CHANGED:
+            return at > moved_at
+        if entry.kind in _MISSED_BY_POLLING:
+            return all(abs(at - saved_at) > _SAME_CHANGE_S for saved_at in known.get(_change(entry), ()))
+        return not any(start <= at <= end for start, end in runs)
+
+    def is_filled(group: EventGroup) -> bool:
+        is_continuous = past.source is not None and past.source.is_continuous
+        return isinstance(group, Gap) and is_continuous and past.begins_at <= group.started_at
+
+    added = [rest for group in past.groups if (rest := _only(unfinished(group), is_new)) is not None]
+    groups = sorted((*filterfalse(is_filled, history), *added), key=_seen_at)
+    return JoinedPast(_numbered(groups), tuple(added))
+
+
+def _only(group: EventGroup, is_wanted: Callable[[EntryBatch], bool]) -> EventGroup | None:
+    """Return the group with only the wanted parts, or None without any. If its cause is gone, a return leads it."""
+    parts = tuple(filter(is_wanted, group.parts))
+    if len(parts) == len(group.parts):
+        return group
+    if not parts:
+        return None
+    counts: Counter[EventKind] = Counter()
+    for part in parts:
+        counts.update(part.counts)
+    rest = replace(group, parts=parts, counts=dict(counts), back=group.back if group.back in parts else None)
+    if parts[0] is group.parts[0]:
+        return rest
+    first = parts[0].entry(0)
+    head = first if first.kind in BROKER_UP_KINDS | BROKER_DOWN_KINDS else None
+    parts = tuple(with_sequence(part, part.seq or 0, None) for part in parts)
+    return replace(
+        rest,
+        parts=parts,
+        head=head,
+        back=None,
+        started_at=first.at,
+        healed_at=group.healed_at if head else None,
+    )
+
+
+def _numbered(groups: Sequence[EventGroup]) -> tuple[EventGroup, ...]:
+    """Give the groups IDs and sequence numbers that the live timeline does not use."""
+    return renumbered(groups, first_id=_FIRST_ID, first_seq=-sum(group.size for group in groups))
 
 
 def _newest_first(runs: Sequence[Run], until: float) -> Iterator[EventGroup]:
@@ -92,22 +162,6 @@ def _entries(group: EventGroup) -> list[TimelineEntry]:
     return [group.entry(index) for index in range(group.size)]
 
 
-def _sequence_numbers(groups: Sequence[EventGroup]) -> list[list[int]]:
-    """Number the entries of all groups in the order of their times, below the live timeline's positive numbers.
-
-    A broker's return belongs to the group of its failure, but is listed after the events in between.
-    """
-    order = sorted(
-        (at, index)
-        for index, group in enumerate(groups)
-        for at in accumulate((entry.stamp.seen_at for entry in _entries(group)), max)
-    )
-    numbers: list[list[int]] = [[] for _ in groups]
-    for number, (_, index) in enumerate(order, -len(order)):
-        numbers[index].append(number)
-    return numbers
-
-
 def _seen_at(group: EventGroup) -> float:
     """Return when ktui noticed a group. Its own time can come from a broker's clock."""
     return group.parts[0].stamp.seen_at if group.parts else group.started_at
@@ -120,23 +174,3 @@ def _gap(missed: Sequence[tuple[Run, float]]) -> Gap:
     detail = f"{cause} for {age(max(duration_s, 1))}{' in total' if len(missed) > 1 else ''}"
     entry = TimelineEntry(EventKind.GAP, Stamp(SourceName.METADATA_LOG, at), detail=detail)
     return Gap(0, entry, (entry,), entry.counts, at, at, healed_at=at + duration_s)
-
-
-def _renumbered(group: EventGroup, group_id: int, new: Sequence[int]) -> EventGroup:
-    """Return the group with a new ID, and with new sequence numbers that its entries still refer to each other by."""
-    entries = _entries(group)
-    by_old = {entry.seq: number for entry, number in zip(entries, new, strict=True)}
-
-    def moved(entry: TimelineEntry, number: int | None) -> TimelineEntry:
-        cause = entry.cause and replace(entry.cause, seq=by_old.get(entry.cause.seq, new[0]))
-        return replace(entry, seq=number, cause=cause)
-
-    if not entries:
-        return replace(group, id=group_id)
-    return replace(
-        group,
-        id=group_id,
-        parts=tuple(map(moved, entries, new)),
-        head=group.head and moved(group.head, by_old.get(group.head.seq, new[0])),
-        back=group.back and moved(group.back, by_old.get(group.back.seq, new[-1])),
-    )

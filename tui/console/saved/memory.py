@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Final
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.timeline.event_group import EMPTY_TIMELINE, EventGroup, TimelineSnapshot
 from ktui.tui.console.saved.fingerprint import Fingerprint
-from ktui.tui.console.saved.history import join_runs, with_history
+from ktui.tui.console.saved.history import Period, join_runs, with_history
 from ktui.tui.console.saved.run import Run, Sort, SortChoice
 from ktui.tui.console.saved.store import RunStore
 
@@ -23,7 +23,7 @@ IDLE_SAVE_INTERVAL_S: Final = 60.0
 """The interval at which an unchanged run is saved, so that the gap after a killed console is not overstated."""
 _EXIT_WAIT_S: Final = 1.0
 
-_Loaded = tuple[Sequence[Run], tuple[EventGroup, ...]]
+_Loaded = tuple[Sequence[Run], tuple[EventGroup, ...], tuple[Period, ...]]
 
 
 class ConsoleMemory:
@@ -41,7 +41,9 @@ class ConsoleMemory:
         self._has_changes = False
         self._live = EMPTY_TIMELINE
         self._snapshot = ClusterSnapshot()
-        self._history: tuple[EventGroup, ...] = ()
+        self.history: tuple[EventGroup, ...] = ()
+        self.periods: tuple[Period, ...] = ()
+        """When the earlier runs were watching this cluster."""
         self._joined = (EMPTY_TIMELINE, EMPTY_TIMELINE)
         self._sorts: dict[str, SortChoice] = {}
         self._sorts_to_restore: dict[str, Sort] = {}
@@ -60,12 +62,16 @@ class ConsoleMemory:
                 self._save(has_ended=True)
                 since, self._sorts, self._commands = max(since, self._clock()), {}, {}
             store = self._store = RunStore(self._root, cluster_id)
-            self._cluster_id, self._started_at, self._history = cluster_id, since, ()
+            self._cluster_id, self._started_at, self.history = cluster_id, since, ()
             self._loading = self._worker.submit(_load, store, since, snapshot)
         self._has_changes |= state.timeline is not self._live
         self._live = state.timeline
         if not snapshot.is_unanswered:  # A cluster is often stopped before its console.
             self._snapshot = snapshot
+
+    def has_restored(self, cluster_id: str | None) -> bool:
+        """Return whether `history` is final for a cluster."""
+        return self._root is None or (cluster_id == self._cluster_id and self._loading is None)
 
     def poll(self) -> bool:
         """Save the run if that is due, and return whether the earlier runs have just been loaded."""
@@ -88,9 +94,12 @@ class ConsoleMemory:
         if self._saving is not None:
             wait([self._saving], _EXIT_WAIT_S)
 
-    def _restore(self, runs: Sequence[Run], history: tuple[EventGroup, ...]) -> None:
+    def _restore(
+        self, runs: Sequence[Run], history: tuple[EventGroup, ...], periods: tuple[Period, ...]
+    ) -> None:
         """Adopt the latest choices of the earlier runs, except where the user has already made another."""
-        self._history, self._joined = history, (EMPTY_TIMELINE, EMPTY_TIMELINE)
+        self.history, self._joined = history, (EMPTY_TIMELINE, EMPTY_TIMELINE)
+        self.periods = periods
         choices = (item for run in runs for item in run.sorts.items())
         sorts = dict(sorted(choices, key=lambda item: item[1].chosen_at))
         self._sorts_to_restore = {
@@ -118,10 +127,10 @@ class ConsoleMemory:
 
     def timeline(self, live: TimelineSnapshot) -> TimelineSnapshot:
         """Return the timeline with the events of earlier runs, as the same object until either changes."""
-        if not self._history:
+        if not self.history:
             return live
         if self._joined[0] is not live:
-            self._joined = (live, with_history(live, self._history))
+            self._joined = (live, with_history(live, self.history))
         return self._joined[1]
 
     @property
@@ -143,4 +152,5 @@ class ConsoleMemory:
 
 def _load(store: RunStore, until: float, snapshot: ClusterSnapshot) -> _Loaded:
     runs = store.load()
-    return runs, join_runs([run for run in runs if run.fingerprint.may_belong_to(snapshot)], until)
+    own = [run for run in runs if run.fingerprint.may_belong_to(snapshot)]
+    return runs, join_runs(own, until), tuple((run.started_at, run.saved_at) for run in own)

@@ -27,7 +27,6 @@ from ktui.tui.lists.name_filter import NameFilter
 from ktui.tui.lists.query import Query
 from ktui.tui.subject import NO_SUBJECT
 from ktui.tui.text.events import (
-    OBSERVED,
     describe_consequences,
     describe_entry,
     entry_subject,
@@ -35,6 +34,7 @@ from ktui.tui.text.events import (
     event_group_title,
     event_group_tone,
     short_outcome,
+    time_mark,
 )
 from ktui.tui.text.formats import number
 from ktui.tui.text.times import TimeFormatter
@@ -162,7 +162,7 @@ class EventRows(NamedRows):
 
     def _group_row(self, group: EventGroup) -> Row:
         """Return the summary row of an event group, or the event's own text if the group has only one."""
-        time = self._time_cell(group.started_at, is_observed=group.is_observed)
+        time = self._time_cell(group.started_at, time_mark(group))
         tone = event_group_tone(group)
         if not is_expandable(group) and group.size:
             entry = group.entry(0)
@@ -184,14 +184,12 @@ class EventRows(NamedRows):
     def _entry_row(self, group: EventGroup, entry_index: int) -> Row:
         """Return the indented row of one event in an expanded group."""
         entry = group.entry(entry_index)
-        time = self._time_cell(entry.at, is_observed=entry.is_observed)
+        time = self._time_cell(entry.at, time_mark(entry))
         tone = entry_tone(entry.kind) if entry.kind in UNCLEAN else Tone.NORMAL
         first, rest = split_event_text(entry)
         return Row((group.id, entry_index), (time, *_text_cells(f"  {first}", rest, tone, tone), TextRun("")))
 
-    def _time_cell(self, at: float, *, is_observed: bool) -> TextRun:
-        """Return a time cell, marked as approximate if the event was detected by polling."""
-        mark = OBSERVED if is_observed else " "
+    def _time_cell(self, at: float, mark: str) -> TextRun:
         return time_cell(mark + self._time_format.times.exact(at, self._time_format.now), at)
 
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Hashable, Iterator, Mapping, Sequence
 from functools import partial
+from itertools import chain
 from typing import ClassVar, Final
 
 from textual import on
@@ -17,18 +18,20 @@ from ktui.adapters.timeline.milestones import Milestone
 from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.console.recordings import is_recorded
 from ktui.tui.console.state import ConsoleState
-from ktui.tui.exports.event_json import entry_line
+from ktui.tui.exports.event_json import coverage_line, entry_line
 from ktui.tui.exports.new_files import write_new_files
 from ktui.tui.lists.matching import EffectMatcher
 from ktui.tui.lists.name_filter import NameFilter
 from ktui.tui.subject import NO_SUBJECT, Kind, Subject
-from ktui.tui.text.events import OBSERVED, summarize_event_group
+from ktui.tui.text.events import summarize_event_group, time_mark
+from ktui.tui.text.past_events import describe_coverage
 from ktui.tui.text.times import TimeFormatter
 from ktui.tui.text.traffic_changes import notable_changes
 from ktui.tui.views.detailed_table import SPACER_HEIGHT, DetailedTableView
 from ktui.tui.views.events import rows as events
 from ktui.tui.views.events.details import earlier_events_hint, entry_lines, event_group_lines
 from ktui.tui.views.events.elsewhere import changes_elsewhere
+from ktui.tui.views.events.past_note import past_lines
 from ktui.tui.views.events.rows import FilteredEventGroups
 from ktui.tui.views.events.subjects import entry_subject, group_subject
 from ktui.tui.views.help_page import HelpPage
@@ -42,6 +45,7 @@ _RESERVED_ROWS: Final = 9
 """The height of the title, an empty table and the other hints."""
 _MIN_DETAIL_HEIGHT: Final = 5
 """The height of a group's heading, three of its events and the count of the rest."""
+_MIN_ROWS_FOR_ADVICE: Final = 2
 _TITLE_AND_MARGIN: Final = 2
 """The height of the title and the blank line above the hints."""
 
@@ -54,6 +58,7 @@ class EventsView(DetailedTableView):
         (
             ("▸", "an event group: one cause and its effects, collapsed"),
             ("≈", "detected by polling, so the event may have been earlier"),
+            (">", "a hint: the change came at some time after this one"),
             ("ongoing", "not resolved yet; resolved events show their duration"),
             ("dropped", "the oldest events, discarded to limit memory use"),
             (":earlier", "replays what ktui watch --record DIR has recorded"),
@@ -90,6 +95,7 @@ class EventsView(DetailedTableView):
             self._broker = broker
             self._search = events.EventGroupFilter(self.name_filter, broker)
         self._is_recorded = self.state.player is None and is_recorded(self.state.settings.name)
+        self.state.past_events.request_hint()
         super().show_location(place)
 
     def show_model(self, model: RowModel) -> None:
@@ -101,12 +107,14 @@ class EventsView(DetailedTableView):
         self._show_hints()
 
     def _show_hints(self) -> None:
-        """Point to what the list lacks. Earlier events are mentioned if they were recorded or it is empty."""
+        """Point to what the list lacks. It always says what is known about the time before the console opened."""
         state = self.state
         free, listed = self.size.height - _RESERVED_ROWS, self.table.model.count
         rows = (free - listed) // 2 if listed else free  # The other half is for the details.
         lines: list[Line] = []
-        if state.player is None and (self._is_recorded or not listed):
+        if state.past_events.is_enabled:
+            lines += past_lines(state, is_recorded=self._is_recorded, is_brief=rows < _MIN_ROWS_FOR_ADVICE)
+        elif state.player is None and (self._is_recorded or not listed):
             lines += earlier_events_hint(state.snapshot.mode, is_recorded=self._is_recorded)
         if self._broker is None:
             lines[:0] = changes_elsewhere(state, rows, self.size.width, self._hint_height() - len(lines))
@@ -131,7 +139,7 @@ class EventsView(DetailedTableView):
         """Filter the timeline incrementally and build its row model."""
         state = self.state
         self._search.use_state(state.cluster_state)
-        groups = yield from self._search.select(state.timeline, self._expanded, state.times)
+        groups = yield from self._search.select(state.timeline_with_past, self._expanded, state.times)
         return events.EventRows(
             groups, events.EventTimeFormat(state.times, state.now()), state.snapshot.topics
         )
@@ -165,7 +173,7 @@ class EventsView(DetailedTableView):
 
     def title(self) -> Line:
         suffix = "" if self._broker is None else f" for broker {self._broker}"
-        title = events.title_line(self.state.timeline, self.state.times, self.state.now(), suffix)
+        title = events.title_line(self.state.timeline_with_past, self.state.times, self.state.now(), suffix)
         if self._broker is None and (
             changes := notable_changes(self.state.rates, self.state.snapshot.topics)
         ):
@@ -260,6 +268,9 @@ def _write_export_files(groups: events.FilteredEventGroups, state: ConsoleState)
     """
     stem = f"ktui-events-{state.times.to_datetime(state.now()):%Y%m%d-%H%M%S}"
     contents = {"txt": export_summary_lines(groups, state.times), "jsonl": export_json_lines(groups)}
+    if (past := state.past_events.past) is not None:
+        contents["txt"] = chain([describe_coverage(past, state.times.full)], contents["txt"])
+        contents["jsonl"] = chain([coverage_line(past)], contents["jsonl"])
     return write_new_files(
         stem, {extension: (f"{line}\n" for line in lines) for extension, lines in contents.items()}
     )
@@ -268,8 +279,7 @@ def _write_export_files(groups: events.FilteredEventGroups, state: ConsoleState)
 def export_summary_lines(chosen: FilteredEventGroups, times: TimeFormatter) -> Iterator[str]:
     """Yield one line of text for each event group, with its start time and summary."""
     for group in chosen.stories:
-        mark = OBSERVED if group.is_observed else " "
-        yield f"{mark}{times.full(group.started_at)}  {summarize_event_group(group)}"
+        yield f"{time_mark(group)}{times.full(group.started_at)}  {summarize_event_group(group)}"
 
 
 def export_json_lines(chosen: FilteredEventGroups) -> Iterator[str]:

@@ -18,6 +18,7 @@ from ktui.tui.text.events import (
 )
 from ktui.tui.text.formats import rate
 from ktui.tui.text.names import short_name
+from ktui.tui.text.past_events import summarize_past
 from ktui.tui.text.traffic_changes import describe_change, notable_changes
 from ktui.tui.views.overview.event_rows import MAX_SCANNED_GROUPS, is_ongoing_outage
 from ktui.tui.views.overview.facts import OverviewFacts, RowLink
@@ -28,6 +29,7 @@ from ktui.widgets.text.names_in_text import shorten_names
 
 _MAX_TITLE_WIDTH: Final = 26
 _MIN_NAME_WIDTH: Final = 16
+_TITLE_MARGIN: Final = len("Events   ")
 _ACTIVITY_WIDTH: Final = len(" 12:00:00   slowed down  was 1,000 msg/s")
 _BROKER_OUTAGES: Final = (ProblemKind.BROKER_MISSING, ProblemKind.BROKER_FENCED)
 _BRIEF_GAP_S: Final = 60.0
@@ -56,6 +58,13 @@ def event_panel(
     The traffic changes of the `omitted` topics are already on the screen.
     """
     title = (TextRun("Events", Tone.TITLE),)
+    # The past takes no row of its own: it shares the title's line, or replaces the text of an empty panel.
+    earlier = summarize_past(
+        facts.earlier, lambda at: facts.times.short(at, facts.now), width - _TITLE_MARGIN
+    )
+    with_past = (*title, TextRun(f"  {earlier}")) if earlier else title
+    if earlier and not rows:
+        return Panel(with_past, key=RowLink(EVENTS))
     if not rows:
         text = "  no others" if notable_changes(facts.rates, facts.snapshot.topics) else "  none yet"
         note = TextRun("" if facts.timeline.stories else text, Tone.MUTED)
@@ -76,10 +85,14 @@ def event_panel(
         PanelRow(shorten_names(_event_line(facts, event, min(_MAX_TITLE_WIDTH, longest)), width), event.opens)
         for event in events
     ]
+    if earlier and len(shown) < rows:
+        return Panel(
+            title, notes if shown else (), (*shown, PanelRow((TextRun(f" {earlier}"),), RowLink(EVENTS)))
+        )
     if not shown:
         text = "No other events." if notable_changes(facts.rates, facts.snapshot.topics) else "No events yet."
         shown = [PanelRow((TextRun(text, Tone.MUTED),), RowLink(EVENTS))]
-    return Panel(title, notes, tuple(shown))
+    return Panel(with_past, notes, tuple(shown))
 
 
 def _cluster_events(facts: OverviewFacts, limit: int) -> Iterator[_PanelEvent]:

@@ -12,7 +12,7 @@ from ktui.adapters.groups.snapshot import EMPTY_GROUPS, GroupsSnapshot
 from ktui.adapters.problems.tracker import NOT_CHECKED, ProblemsSnapshot
 from ktui.adapters.rates.busiest import BusyTopic
 from ktui.adapters.rates.snapshot import EMPTY_RATES, RatesSnapshot
-from ktui.adapters.timeline.event_group import EMPTY_TIMELINE, TimelineSnapshot
+from ktui.adapters.timeline.event_group import EMPTY_TIMELINE, EventGroup, TimelineSnapshot
 from ktui.tui.actions.commands import BY_NAME, key_text
 from ktui.tui.actions.page_stack import Location
 from ktui.tui.lists.impact import NO_IMPACT, PartitionImpact
@@ -47,6 +47,8 @@ class OverviewFacts:
     largest: Sequence[NameAndBytes] = ()
     groups: GroupsSnapshot = EMPTY_GROUPS
     timeline: TimelineSnapshot = EMPTY_TIMELINE
+    earlier: Sequence[EventGroup] = ()
+    """The events from before the console opened that the timeline lacks."""
     problems: ProblemsSnapshot = NOT_CHECKED
     is_replay: bool = False
     is_for_visitor: bool = False

@@ -169,6 +169,7 @@ class OverviewView(View):
             largest=self._largest,
             groups=state.groups,
             timeline=state.timeline,
+            earlier=state.past_events.facts,
             problems=state.problems,
             is_replay=state.player is not None,
             is_for_visitor=state.settings.is_for_visitor,

@@ -17,7 +17,10 @@ from ktui.adapters.zookeeper.connection.wire import (
 )
 from tests.adapters.zookeeper.raw import got_data, got_names, multi_read_response
 
-NODES = [ZNode(b'{"a":1}', 3, 10, 12, 0, 1_700_000_000_001, 13), ZNode(b"", 0, 11, 11, 0, 7, 11)]
+NODES = [
+    ZNode(b'{"a":1}', 3, 10, 12, 0, 1_700_000_000_001, 13, 1_600_000_000_000),
+    ZNode(b"", 0, 11, 11, 0, 7, 11),
+]
 
 
 def test_zookeeper_multi_read_is_encoded_as_get_data_operations_without_watches() -> None:

@@ -17,7 +17,7 @@ UNTIMED: Final = {
     "connector": "a Connect worker does the work",
     "mirror": "it needs MirrorMaker and a second cluster",
     "sandbox": "the servers do the work",
-    **dict.fromkeys(("watch", "serve", "record", "events", "demo"), "it runs until it is stopped"),
+    **dict.fromkeys(("watch", "serve", "record", "demo"), "it runs until it is stopped"),
     **dict.fromkeys(("help", "completion", "profile"), "it does not depend on the cluster"),
     **dict.fromkeys(
         (
@@ -152,6 +152,8 @@ _ACL: Final = "--allow-principal User:u1-0 --operation Read --topic app-0001"
 ROWS: Final[dict[str, Callable[[Lab, Size], Row]]] = {
     "status": command("status", "(?i)brokers", kcat="-L"),
     "doctor": command("doctor", "(?i)broker"),
+    "events --since": command("events --since 1h", "(?i)leader epochs"),
+    "events --since --live-log": command("events --since 1h --live-log --json", '"source": "metadata-log"'),
     "topic list": command("topic list", _every_topic, kcat="-L"),
     "topic list, pattern": command(
         "topic list 'app-*' --sort partitions", _every_topic, script="topic_list app-"

@@ -1,0 +1,76 @@
+"""The past from the metadata log, which has every change with the controller's time."""
+
+from __future__ import annotations
+
+import asyncio
+from typing import Any, Final
+
+from ktui.adapters.client.requests.api_versions import METADATA_VERSION
+from ktui.adapters.cluster.model import Mode
+from ktui.adapters.live.connect import LiveCluster
+from ktui.adapters.metadata_log.follower import LogFollower
+from ktui.adapters.metadata_log.source import MetadataLogSource
+from ktui.adapters.metadata_log.window import LogWindow, WindowReader
+from ktui.adapters.past.log_events import LogEvents
+from ktui.adapters.past.log_partitions import PartitionEvents
+from ktui.adapters.past.model import Past, PastQuery, PastSource, SourceUnavailableError
+
+_KEEPS_EPOCH_ON_SHRINK: Final = 12
+"""The level of metadata.version 3.6-IV0. Before it, every ISR shrink names the leader again."""
+_SAME_CLOCK_S: Final = 5.0
+"""The age up to which the newest record suggests no difference between the clocks."""
+_FIRST_LOAD_POLL_S: Final = 0.1
+
+
+async def read_log(cluster: LiveCluster[Any], query: PastQuery) -> Past:
+    """Return the past from the cluster's metadata log source. Raises AdapterError."""
+    source = next(each for each in cluster.sources if isinstance(each, MetadataLogSource))
+    while cluster.poll.state.log.is_pending:  # noqa: ASYNC110 - the source gives up by itself
+        await asyncio.sleep(_FIRST_LOAD_POLL_S)
+    if source.follower.first_load is None:
+        raise SourceUnavailableError(source.fault or "it has not been loaded")
+    return await read_before(source.follower, query)
+
+
+async def read_before(follower: LogFollower, query: PastQuery) -> Past:
+    """Return the past that ends where the follower's changes begin. Raises AdapterError."""
+    start, image = follower.first_load, follower.image
+    if start is None or image is None:
+        raise SourceUnavailableError("it is being loaded again")
+    state = image.state
+    partitions = PartitionEvents(
+        dict(state.topics.by_id),
+        repeats_leaders=state.mode is Mode.MIGRATING
+        or state.features.get(METADATA_VERSION, 0) < _KEEPS_EPOCH_ON_SHRINK,
+    )
+    # If the log was loaded late, polling has reported the time in between.
+    polled_s = start.at - query.until if start.at - query.until > _SAME_CLOCK_S else 0.0
+    window = await WindowReader(follower.leading, start).read(query.span_s + polled_s)
+    skew_s = window.ends_at - start.at if abs(window.ends_at - start.at) > _SAME_CLOCK_S else 0.0
+    window.ends_at -= polled_s
+    while polled_s and window.batches and window.batches[-1].timestamp_ms / 1000 > window.ends_at:
+        window.batches.pop()
+    return await asyncio.to_thread(_interpret, window, LogEvents(partitions, skew_s), skew_s, query)
+
+
+def _interpret(window: LogWindow, events: LogEvents, skew_s: float, query: PastQuery) -> Past:
+    while window.batches:
+        for _ in events.add(window.batches.popleft()):
+            query.give_way()
+    timeline = events.finish()
+    notes = [window.shortfall] if window.shortfall else []
+    if timeline.dropped:
+        notes.append(f"{timeline.dropped:,} older events were dropped to limit memory use")
+    if skew_s:
+        side = "ahead of" if skew_s > 0 else "behind"
+        notes.append(
+            f"times are the controller's, whose newest record is {abs(skew_s):,.0f} s {side} this host"
+        )
+    return Past(
+        PastSource.METADATA_LOG,
+        min(window.ends_at, max(window.begins_at, timeline.since or 0.0)),
+        window.ends_at,
+        timeline.stories,
+        ("old values", *events.unknown, "consumer groups", "connectors"),
+        tuple(notes),
+    )

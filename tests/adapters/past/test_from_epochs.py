@@ -1,0 +1,54 @@
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping
+from dataclasses import replace
+from types import SimpleNamespace
+from typing import Any, cast
+
+import pytest
+
+from ktui.adapters.past import from_epochs
+from ktui.adapters.past.model import Past, SourceUnavailableError
+from tests.adapters.cluster.clusters import partition
+from tests.adapters.timeline.scripted_cluster import ScriptedCluster, topic
+
+CHANGED_AT_MS = 2_000_000
+
+
+async def hint(
+    monkeypatch: pytest.MonkeyPatch, timestamp: Callable[[int], int], *, changes: bool = True
+) -> Past:
+    """Read the hour up to 3,600 s. Only partition 1, which broker 2 prefers, can have changed its epoch."""
+
+    async def lookup(
+        _: object, times: Mapping[tuple[str, int], int]
+    ) -> dict[tuple[str, int], tuple[int, int]]:
+        found = {key: timestamp(at) for key, at in times.items()}
+        return {
+            key: (at, 4 if changes and key[1] == 1 and at < CHANGED_AT_MS else 6) for key, at in found.items()
+        }
+
+    monkeypatch.setattr(from_epochs, "leader_epochs_at", lookup)
+    cluster = ScriptedCluster()
+    rows = (replace(partition(index, index + 1), replicas=(index + 1,), leader_epoch=6) for index in range(2))
+    cluster.load(topic("orders", *rows))
+    pool, snapshot = SimpleNamespace(link=lambda *_, **__: None), cluster.reducer.snapshot
+    return await from_epochs.read_epochs(cast(Any, pool), snapshot, snapshot, 0, 3_600)
+
+
+async def test_hint_is_a_close_lower_bound_for_the_right_broker(monkeypatch: pytest.MonkeyPatch) -> None:
+    past = await hint(monkeypatch, lambda at: at)
+    (group,) = past.groups
+    assert group.entry(0).broker == 2
+    assert 0 < CHANGED_AT_MS / 1000 - group.started_at < 60
+    assert past.unknown[-1] == "broker 3"
+
+
+async def test_unchanged_epochs_vouch_only_from_the_first_record(monkeypatch: pytest.MonkeyPatch) -> None:
+    past = await hint(monkeypatch, lambda at: max(at, 3_000_000), changes=False)
+    assert (past.groups, past.begins_at, past.sampled) == ((), 3_000, 2)
+
+
+async def test_timestamps_in_the_future_give_no_hint(monkeypatch: pytest.MonkeyPatch) -> None:
+    with pytest.raises(SourceUnavailableError):
+        await hint(monkeypatch, lambda at: 9_000_000)

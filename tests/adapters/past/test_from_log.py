@@ -1,0 +1,181 @@
+from __future__ import annotations
+
+import time
+from random import Random
+
+import pytest
+
+from ktui.adapters.common.errors import AdapterError, AuthorizationError
+from ktui.adapters.metadata_log.window import WindowReader
+from ktui.adapters.past.from_log import read_before
+from ktui.adapters.past.model import Past, PastQuery
+from ktui.adapters.timeline.entries import TimelineEntry
+from ktui.tui.text.events import describe_entry, summarize_event_group
+from tests.adapters.metadata_log import record_builders as build
+from tests.adapters.metadata_log.followers import Following
+from tests.adapters.metadata_log.reference_log import Record
+from tests.adapters.past.controller import BROKERS, Controller, Fact, topic_id
+
+HOUR = 3600
+T0 = topic_id(0)
+
+
+async def connected(controller: Controller) -> Following:
+    controller.catch_up()
+    following = Following(controller.quorum)
+    await following.load()
+    return following
+
+
+async def read(following: Following) -> Past:
+    return await read_before(following.follower, PastQuery(time.time()))
+
+
+def quiet_until_recently() -> Controller:
+    controller = Controller(3 * HOUR)
+    controller.wait(HOUR)
+    controller.wait(1.5 * HOUR)
+    return controller
+
+
+def entries(past: Past) -> list[TimelineEntry]:
+    return [group.entry(index) for group in past.groups for index in range(group.size)]
+
+
+def summaries(past: Past) -> list[str]:
+    return [summarize_event_group(group) for group in past.groups]
+
+
+def is_true(entry: TimelineEntry, fact: Fact) -> bool:
+    kinds = {
+        "isr-changed": ("isr-shrank", "isr-expanded"),
+        "broker-joined": ("broker-registered",),
+        "broker-restarted": ("broker-registered",),
+    }.get(entry.kind, (entry.kind,))
+    subject = entry.broker or (entry.topic, entry.partition)
+    return fact.kind in kinds and (entry.at, subject, entry.after) == (fact.at, fact.subject, fact.after)
+
+
+@pytest.mark.parametrize("seed", range(12))
+async def test_each_change_of_the_last_hour_appears_once_at_its_time_whatever_the_clock(seed: int) -> None:
+    dice, skew_s = Random(seed), (0, 2 * HOUR, -2 * HOUR)[seed % 3]
+    controller = Controller(2 * HOUR, skew_s=skew_s)
+    outages = []
+    while controller.now < time.time() + skew_s - 1_200:
+        controller.wait(dice.randrange(30, 400))
+        controller.lose(broker := dice.choice(BROKERS), is_graceful=dice.random() < 0.5)
+        lost_at = controller.now
+        controller.wait(dice.randrange(10, 400))
+        controller.recover(broker, has_restarted=dice.random() < 0.7)
+        outages.append((broker, lost_at, controller.now))
+        controller.wait(dice.randrange(10, 300))
+        controller.elect_preferred()
+    following = await connected(controller)
+    facts = [fact for fact in controller.facts if fact.at >= controller.now - HOUR]
+    controller.lose(1)  # The live timeline reports this.
+    past = await read(following)
+    assert past.ends_at - past.begins_at == HOUR
+    assert len(entries(past)) == len(facts)
+    assert all(any(is_true(entry, fact) for entry in entries(past)) for fact in facts)
+    assert [(group.broker, group.started_at, group.healed_at) for group in past.groups if group.back][
+        -2:
+    ] == (outages[-2:])
+    assert bool(past.notes) == bool(skew_s)
+
+
+async def test_fenced_broker_counts_as_restarted_only_after_a_new_registration() -> None:
+    controller = quiet_until_recently()
+    for has_restarted in (False, True):
+        controller.lose(2)
+        controller.wait(28)
+        controller.recover(2, has_restarted=has_restarted)
+        controller.write([build.broker(3)])  # A running broker amends its registration.
+        controller.wait(400)
+    past = await read(await connected(controller))
+    assert summaries(past) == [
+        "broker 2 fenced: 2 leaders moved, 6 ISR changes, resolved after 30s",
+        "broker 2 restarted: 6 ISR shrinks, resolved after 30s",
+    ]
+    assert {describe_entry(each) for each in entries(past) if each.kind == "leader-moved"} == {"leader → 3"}
+
+
+async def test_leader_that_an_old_controller_repeats_is_no_move() -> None:
+    controller = Controller(3 * HOUR)
+    controller.write([Record(12, {"name": "metadata.version", "level": 11})])
+    controller.wait(2.5 * HOUR)
+    controller.write([build.change(0, T0, leader=1, isr=[1, 2])])
+    past = await read(await connected(controller))
+    assert [entry.kind for entry in entries(past)] == ["isr-changed"]
+    assert "some leader moves" in past.unknown
+
+
+async def test_topics_configs_reassignments_and_unclean_elections_are_listed() -> None:
+    controller = quiet_until_recently()
+    for records in (
+        [Record(23, {}), build.topic("aborted", topic_id(8)), Record(25, {})],
+        [build.topic("new", topic_id(9)), build.partition(0, topic_id(9))],
+        [build.partition(1, topic_id(9))],
+        [Record(4, {"type": 2, "resource": "new", "name": "retention.ms", "value": "3600000"})],
+        [build.change(0, topic_id(9), replicas=[1, 2, 3, 4], adding=[4], removing=[3])],
+        [build.change(0, topic_id(9), replicas=[1, 2, 3], adding=[], removing=[], leader=1)],
+        [build.change(1, topic_id(9), leader=2, recovery=1)],
+        [Record(9, {"topic": topic_id(9)})],
+        [Record(9, {"topic": T0})],
+    ):
+        controller.write(records)
+        controller.wait(60)
+    past = await read(await connected(controller))
+    assert [f"{entry.topic} {describe_entry(entry)}" for entry in entries(past)] == [
+        "new topic created  1 partition, RF 3",
+        "new partitions 1 → 2",
+        "new retention.ms = 1h",
+        "new reassignment started",
+        "new reassignment ended, replicas remain 1,2,3",
+        "new UNCLEAN leader 1 → 2",
+        "new topic deleted",
+        "None topic deleted  ID AAAAAAAAAAAAAAAAAAAD6A",
+    ]
+
+
+async def test_expired_log_shortens_the_period_instead_of_reporting_calm() -> None:
+    controller = quiet_until_recently()
+    controller.lose(2)
+    controller.wait(600)
+    start = controller.quorum.end
+    controller.wait(1)
+    controller.wait(1)
+    retained_from = controller.now
+    following = await connected(controller)
+    controller.quorum.start = start
+    past = await read(following)
+    assert (past.groups, past.begins_at) == ((), retained_from)
+    assert past.notes == ("the metadata log has no older records",)
+    controller.quorum.start = controller.quorum.end
+    with pytest.raises(AdapterError, match="expired"):
+        await read(following)
+
+
+async def test_denied_read_and_recreated_cluster_give_no_past() -> None:
+    following = await connected(quiet_until_recently())
+    following.quorum.strangers = {101, 102, 103}
+    with pytest.raises(AdapterError, match="inconsistent cluster id"):
+        await read(following)
+    following.quorum.strangers, following.quorum.top_level_error = set(), 31
+    with pytest.raises(AuthorizationError):
+        await read(following)
+
+
+async def test_log_over_the_limit_yields_its_newest_part(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("ktui.adapters.metadata_log.window._FIRST_STEP", 20)
+    controller = quiet_until_recently()
+    for _ in range(50):
+        controller.lose(2)
+        controller.recover(2)
+    follower = (await connected(controller)).follower
+    assert follower.first_load is not None
+    controller.quorum.sent_bytes = 0
+    window = await WindowReader(follower.leading, follower.first_load, 8_000).read(HOUR)
+    assert "at most" in str(window.shortfall)
+    assert controller.quorum.sent_bytes < 10_000
+    assert window.batches[-1].last_offset == controller.quorum.end - 2
+    assert window.ends_at - HOUR < window.begins_at <= window.batches[0].timestamp_ms / 1000

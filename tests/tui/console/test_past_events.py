@@ -1,0 +1,134 @@
+from __future__ import annotations
+
+import json
+from collections.abc import AsyncIterator
+from contextlib import asynccontextmanager
+from dataclasses import replace
+
+import pytest
+
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.past import sources
+from ktui.adapters.past.model import Past, PastSource
+from ktui.tui.cli.cluster.event_lines import past_json_lines
+from ktui.tui.console.saved.history import join_past, join_runs
+from ktui.tui.console.saved.run import Run
+from ktui.tui.text.events import short_outcome, summarize_event_group
+from ktui.tui.text.past_events import describe_coverage
+from tests.adapters.timeline.scripted_cluster import LOG, ScriptedCluster, topic, without
+from tests.tui.builders import NOW, small
+from tests.tui.harness import Console, console
+
+ORDERS = topic("orders")
+QUIET = Past(PastSource.METADATA_LOG, NOW - 3600, NOW, unknown=("old values",))
+
+
+def outage(*, heals: bool = True) -> Past:
+    """Return a past in which broker 2 was down from ten to five minutes ago."""
+    cluster = ScriptedCluster(LOG)
+    cluster.now = NOW - 600
+    cluster.load(ORDERS)
+    cluster.apply(cluster.brokers(1, 3), cluster.topics(without(ORDERS, 2)))
+    cluster.wait(300)
+    if heals:
+        cluster.apply(cluster.brokers(1, 2, 3), cluster.topics(ORDERS))
+    cluster.wait(10)
+    return replace(QUIET, groups=cluster.event_groups)
+
+
+@asynccontextmanager
+async def opened(monkeypatch: pytest.MonkeyPatch, past: Past, calls: list[str]) -> AsyncIterator[Console]:
+    async def read_past(*_: object) -> Past:
+        calls.append("past")
+        return past
+
+    async def with_epoch_hint(*_: object) -> Past:
+        calls.append("hint")
+        return replace(past, source=PastSource.LEADER_EPOCHS, sampled=30)
+
+    monkeypatch.setattr(sources, "read_past", read_past)
+    monkeypatch.setattr(sources, "with_epoch_hint", with_epoch_hint)
+    live = ScriptedCluster()
+    live.now = NOW
+    live.load(ORDERS)
+    async with console(small(), cluster=object(), target=ConnectionConfig()) as running:
+        running.feed.publish(timeline=live.reducer.timeline.view)
+        await running.pass_time(1)
+        assert not calls
+        await tick_until_loaded(running)
+        yield running
+
+
+async def tick_until_loaded(running: Console) -> None:
+    def is_loaded() -> bool:
+        running.app.tick()
+        return running.app.state.past_events.past is not None
+
+    await running.until(is_loaded)
+    await running.settle()
+
+
+async def test_past_is_one_line_of_the_overview_and_rows_of_events(monkeypatch: pytest.MonkeyPatch) -> None:
+    calls: list[str] = []
+    async with opened(monkeypatch, outage(heals=False), calls) as running:
+        assert "Earlier: broker 2 down at 13:49:59" in running.text
+        assert "▲" not in running.lines[1]
+        await running.press("7")
+        await running.pass_time(1)
+        assert "was ongoing" in running.line_with("broker 2 down")
+        assert "from 13:00:00 to 14:00:00 (metadata log)" in running.text
+        assert "Not known: old values." in running.text
+        await running.publish(replace(small(), cluster_id="another"))
+        await running.pass_time(1)
+        assert "broker 2 down" not in running.text
+    assert calls == ["past"]
+
+
+async def test_leader_epochs_are_read_only_once_events_is_opened(monkeypatch: pytest.MonkeyPatch) -> None:
+    calls: list[str] = []
+    async with opened(monkeypatch, replace(QUIET, source=None), calls) as running:
+        await running.pass_time(1)
+        assert (calls, "Earlier" in running.text) == (["past"], False)
+        await running.press("7")
+        await tick_until_loaded(running)
+        assert "no epoch change on 30 sampled partitions" in running.text
+        assert "--live-log" in running.text
+        await running.pass_time(1)
+    assert calls == ["past", "hint"]
+
+
+@pytest.mark.parametrize(
+    ("source", "start"),
+    [
+        (PastSource.METADATA_LOG, "No changes from"),
+        (PastSource.ZOOKEEPER, "No trace of a change from"),
+        (None, "Events are unknown from"),
+    ],
+)
+def test_only_a_continuous_source_says_that_nothing_happened(source: PastSource | None, start: str) -> None:
+    assert describe_coverage(replace(QUIET, source=source), str).startswith(start)
+
+
+def test_changes_that_an_earlier_run_has_saved_are_not_repeated() -> None:
+    past = outage()
+    assert join_past((), [(NOW - 900, NOW - 100)], past).added == ()
+    run = Run(NOW - 900, NOW - 500, True, outage(heals=False).groups)
+    saved = [replace(group, parts=(group.entry(0),)) for group in join_runs([run], NOW)]
+    joined = join_past(saved, [(run.started_at, run.saved_at)], past)
+    assert [summarize_event_group(group).partition(":")[0] for group in joined.history] == [
+        "broker 2 down",
+        "broker 2 joined",
+    ]
+    assert short_outcome(joined.added[0], NOW) == "resolved"
+
+
+def test_json_starts_with_the_coverage_and_numbers_causes_first() -> None:
+    coverage, *events = map(json.loads, past_json_lines(outage()))
+    assert (coverage["kind"], coverage["source"], coverage["unknown"]) == (
+        "coverage",
+        "metadata-log",
+        ["old values"],
+    )
+    assert [event["seq"] for event in events] == list(range(1, len(events) + 1))
+    causes = [event["cause"] for event in events if "cause" in event]
+    assert {events[cause["seq"] - 1]["kind"] for cause in causes} == {"broker-left", "broker-joined"}

@@ -1,0 +1,24 @@
+"""The value of `--since` in commands that read up to the present."""
+
+from __future__ import annotations
+
+from datetime import UTC
+
+import click
+
+
+def parse_since(text: str, now_ms: int) -> int:
+    """Return the start of the period in ms. Raises UsageError."""
+    # Imported lazily: the help needs only the option.
+    from ktui.adapters.parsing.timestamps import parse_timestamp_ms
+    from ktui.tui.text.sanitise import safe
+
+    try:
+        since_ms = parse_timestamp_ms(text, now_ms, UTC)
+    except ValueError as error:
+        raise click.UsageError(f"--since: {error}") from None
+    if not 0 <= since_ms < now_ms:
+        raise click.UsageError(
+            f"--since {safe(text)} is not between 1970 and now. Use a past time, such as 6h."
+        )
+    return since_ms

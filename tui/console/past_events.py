@@ -1,0 +1,133 @@
+"""Loads the events from before the console opened, once, and joins them with those that earlier runs saved."""
+
+from __future__ import annotations
+
+import asyncio
+from concurrent.futures import Future
+from functools import partial
+from typing import TYPE_CHECKING
+
+from ktui.adapters.cluster.model import ClusterSnapshot, Mode
+from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.past.model import Past, PastQuery
+from ktui.adapters.timeline.event_group import EventGroup, TimelineSnapshot
+from ktui.tui.console.feed import FeedPort
+from ktui.tui.console.recordings import profile_recording_directory
+from ktui.tui.console.saved.history import JoinedPast, join_past, with_history
+from ktui.tui.console.saved.memory import ConsoleMemory
+from ktui.tui.console.settings import ConsoleSettings
+
+if TYPE_CHECKING:
+    from ktui.adapters.live.connect import LiveCluster
+    from ktui.adapters.live.state_publisher import ClusterState
+
+
+class PastEvents:
+    """The owner of a console's past. It is used on the UI thread, and does its work on others."""
+
+    def __init__(
+        self, feed: FeedPort, settings: ConsoleSettings, memory: ConsoleMemory, *, is_live: bool
+    ) -> None:
+        self.is_enabled = is_live and settings.target is not None
+        self.past: Past | None = None
+        self.status = "loading"
+        """Why there is no `past`."""
+        self._feed = feed
+        self._name = settings.name
+        self._memory = memory
+        self._query: PastQuery | None = None
+        self._cluster_id: str | None = None
+        self._first: ClusterSnapshot | None = None
+        """The snapshot at the end of the past, for as long as the hint may need its leader epochs."""
+        self._request: Future[tuple[Past, JoinedPast]] | None = None
+        self._wants_hint = False
+        self._joined: JoinedPast | None = None
+        self._cached: tuple[TimelineSnapshot, TimelineSnapshot] | None = None
+
+    @property
+    def facts(self) -> tuple[EventGroup, ...]:
+        """Return the groups that only the past has, unless they are mere hints."""
+        is_hint = self.past is not None and self.past.sampled is not None
+        return () if self._joined is None or is_hint else self._joined.added
+
+    @property
+    def is_loading(self) -> bool:
+        """Whether the cluster has been read, and `poll` has yet to deliver its past."""
+        return self.past is None and self._query is not None and not self._query.cancelled.is_set()
+
+    def timeline(self, live: TimelineSnapshot) -> TimelineSnapshot | None:
+        """Return the live timeline after all earlier events, or None without a past. It is cached."""
+        if self._joined is None:
+            return None
+        if self._cached is None or self._cached[0] is not live:
+            self._cached = live, with_history(live, self._joined.history)
+        return self._cached[1]
+
+    def request_hint(self) -> None:
+        """Allow the lookups of leader epochs, which are made once if there is no better source."""
+        self._wants_hint = True
+
+    def poll(self, state: ClusterState) -> bool:
+        """Take the next step, and return whether the past has changed. The load begins a call after the first data."""
+        snapshot, since = state.snapshot, state.timeline.since
+        if not self.is_enabled or since is None:
+            return False
+        if self._query is None:
+            if snapshot.is_loaded and snapshot.mode is not Mode.UNKNOWN:
+                self._query = PastQuery(since, screen=self._feed.screen)
+                self._cluster_id, self._first = snapshot.cluster_id, snapshot
+        elif self._query.cancelled.is_set():
+            return False
+        elif self._cluster_id is not None and snapshot.cluster_id not in (None, self._cluster_id):
+            return self._give_up("a different cluster is now responding")
+        elif self._request is not None:
+            return self._request.done() and self._take_result(self._request)
+        elif self._first is not None and self._memory.has_restored(snapshot.cluster_id):
+            self._start(self._query, self._first, snapshot)
+        return False
+
+    def stop(self) -> None:
+        """Cancel the load if it is still running."""
+        if self._query is not None:
+            self._query.cancelled.set()
+        if self._request is not None:
+            self._request.cancel()
+
+    def _start(self, query: PastQuery, first: ClusterSnapshot, current: ClusterSnapshot) -> None:
+        """Start the first load, or the hint if that is due."""
+        past, wants_hint = self.past, self._wants_hint
+        if past is not None and not wants_hint:
+            return
+        history, periods = self._memory.history, self._memory.periods
+        find_recordings = partial(profile_recording_directory, self._name)
+
+        async def load(cluster: LiveCluster) -> tuple[Past, JoinedPast]:
+            from ktui.adapters.past.sources import read_past, with_epoch_hint
+
+            result = past or await read_past(cluster, current, query, find_recordings)
+            if wants_hint:
+                result = await with_epoch_hint(result, cluster, first)
+            return result, await asyncio.to_thread(join_past, history, periods, result)
+
+        if wants_hint:
+            self._first = self.past = None
+        self._request = self._feed.submit(load)
+
+    def _take_result(self, request: Future[tuple[Past, JoinedPast]]) -> bool:
+        self._request = None
+        if (error := request.exception()) is not None:
+            from ktui.tui.tty.unexpected_errors import log_unexpected_error
+
+            is_expected = isinstance(error, AdapterError)
+            return self._give_up(str(error) if is_expected else log_unexpected_error(error, "past events"))
+        self.past, self._joined = request.result()
+        self._cached = None
+        if self.past.source is not None:
+            self._first = None
+        return True
+
+    def _give_up(self, reason: str) -> bool:
+        self.stop()
+        self.past = self._joined = self._first = self._cached = None
+        self.status = f"unknown ({reason})"
+        return True

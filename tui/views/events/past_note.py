@@ -1,0 +1,30 @@
+"""The lines below the event table that say what is known about the time before the console opened."""
+
+from __future__ import annotations
+
+from ktui.tui.console.state import ConsoleState
+from ktui.tui.text.past_events import describe_limits, describe_period, full_history_advice
+from ktui.widgets.text.cells import Line, TextRun, Tone
+
+
+def past_lines(state: ConsoleState, *, is_recorded: bool, is_brief: bool) -> list[Line]:
+    """Return the past's period, source and limits. `is_brief` leaves out the pointer to older events."""
+    past, now = state.past_events.past, state.now()
+    if past is None:
+        return [(TextRun(f"Before the console opened: {state.past_events.status}.", Tone.MUTED),)]
+    period = describe_period(past, lambda at: state.times.short(at, now))
+    lines: list[Line] = [(TextRun(f"Before the console opened: {period}.", Tone.MUTED),)]
+    if limits := describe_limits(past):
+        lines.append((TextRun(" ".join(limits), Tone.MUTED),))
+    if past.source is None or not past.source.is_continuous:
+        uses_log = state.settings.target is not None and state.settings.target.live_log
+        lines.append(_pointer(*full_history_advice(state.snapshot.mode, uses_log=uses_log)))
+    elif not (is_brief or is_recorded or past.notes):
+        lines.append(_pointer("For older events:", "ktui events --since 6h"))
+    if is_recorded:
+        lines.append(_pointer("To replay the recording:", ":earlier TIME"))
+    return lines
+
+
+def _pointer(text: str, command: str) -> Line:
+    return TextRun(f"{text} ", Tone.MUTED), TextRun(command, Tone.KEY)
