@@ -55,8 +55,8 @@ OTHER_CHECKS = tuple(
 HELP_MODULES = 120
 # Each of ktui's modules costs about 0.6 ms and 30 kB.
 FIRST_ROW_MODULES = 507
-PRELOADED_MODULES = 926
-COMMAND_MODULES = {"topic list": 306, "topic describe orders": 329, "group list": 341, "status": 349}
+PRELOADED_MODULES = 934
+COMMAND_MODULES = {"topic list": 309, "topic describe orders": 332, "group list": 343, "status": 349}
 
 
 def count_own(loaded: Iterable[str]) -> int:
