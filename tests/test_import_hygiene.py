@@ -55,7 +55,7 @@ OTHER_CHECKS = tuple(
 HELP_MODULES = 120
 # Each of ktui's modules costs about 0.6 ms and 30 kB.
 FIRST_ROW_MODULES = 507
-PRELOADED_MODULES = 934
+PRELOADED_MODULES = 941
 COMMAND_MODULES = {"topic list": 309, "topic describe orders": 332, "group list": 343, "status": 349}
 
 
