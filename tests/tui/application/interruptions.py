@@ -30,6 +30,7 @@ from ktui.tui.views.tail import export, export_matches
 from tests.adapters.changes.examples import EXAMPLES
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.support.programs.terminal import Terminal
+from tests.support.records import record
 from tests.tui.scripted_feed import ScriptedFeed
 
 SIGNALS: Final = {"SIGINT": signal.SIGINT, "SIGHUP": signal.SIGHUP}
@@ -104,7 +105,7 @@ def _exports(stall: Any) -> list[Coroutine[Any, Any, str]]:
     vars(export_matches).update(create_decoder=lambda *_, **__: anything, _write_matches=stall)
     return [
         table_file.export_table(anything, (), Path("table.csv"), stall),
-        export.export_records([anything], "record", anything, 0),
+        export.export_records([record()], "record", anything, 0),
         export_matches._export(Path("matches.jsonl"), anything, anything, anything, None),
     ]
 
