@@ -71,6 +71,6 @@ def _interpret(window: LogWindow, events: LogEvents, skew_s: float, query: PastQ
         min(window.ends_at, max(window.begins_at, timeline.since or 0.0)),
         window.ends_at,
         timeline.stories,
-        ("old values", *events.unknown, "consumer groups", "connectors"),
+        ("old values", *events.unknown, "quorum losses", "consumer groups", "connectors"),
         tuple(notes),
     )

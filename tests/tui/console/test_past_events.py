@@ -8,13 +8,14 @@ from dataclasses import replace
 import pytest
 
 from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.cluster.model import Mode
 from ktui.adapters.past import sources
 from ktui.adapters.past.model import Past, PastSource
 from ktui.tui.cli.cluster.event_lines import past_json_lines
 from ktui.tui.console.saved.history import join_past, join_runs
 from ktui.tui.console.saved.run import Run
 from ktui.tui.text.events import short_outcome, summarize_event_group
-from ktui.tui.text.past_events import describe_coverage
+from ktui.tui.text.past_events import describe_coverage, full_history_advice
 from tests.adapters.timeline.scripted_cluster import LOG, ScriptedCluster, topic, without
 from tests.tui.builders import NOW, small
 from tests.tui.harness import Console, console
@@ -107,6 +108,12 @@ async def test_leader_epochs_are_read_only_once_events_is_opened(monkeypatch: py
 )
 def test_only_a_continuous_source_says_that_nothing_happened(source: PastSource | None, start: str) -> None:
     assert describe_coverage(replace(QUIET, source=source), str).startswith(start)
+
+
+def test_metadata_log_is_suggested_only_on_kraft_and_if_it_was_not_tried() -> None:
+    assert "--live-log" in full_history_advice(Mode.KRAFT, uses_log=False)[1]
+    assert "--record" in full_history_advice(Mode.KRAFT, uses_log=True)[1]
+    assert "--record" in full_history_advice(Mode.ZOOKEEPER, uses_log=False)[1]
 
 
 def test_changes_that_an_earlier_run_has_saved_are_not_repeated() -> None:

@@ -41,7 +41,6 @@ async def test_empty_events_screen_explains_why_it_is_empty() -> None:
         assert "Nothing has been loaded yet." in running.text
         await show(running, cluster_at_noon())
         assert "No events since the console started." in running.text
-        assert "ktui replay --metadata-log DIR" in running.text
         assert running.lines[2].startswith("Events  0 changes since 13:55:00")
 
 

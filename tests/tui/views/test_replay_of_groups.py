@@ -61,7 +61,7 @@ async def test_seek_command_in_a_live_console_opens_the_clusters_recording_at_th
         await command(running, "earlier never")
         await shows(running, "is not a valid time")
         await running.press("7")
-        await shows(running, "Earlier events were recorded. To view them: :earlier")
+        await shows(running, "To replay the recording: :earlier")
         assert state.wanted_past is None
         await command(running, "seek 2023-11-14T22:14:05Z")
         await running.until(lambda: running.app.wants_another_cluster)

@@ -1,11 +1,10 @@
-"""Builds the lines below the event table: the selected row's details and hints for finding earlier events."""
+"""Builds the lines below the event table with the selected row's details."""
 
 from __future__ import annotations
 
 from collections.abc import Sequence
 from typing import Final
 
-from ktui.adapters.cluster.model import Mode
 from ktui.adapters.timeline.entries import TimelineEntry
 from ktui.adapters.timeline.event_group import EventGroup
 from ktui.adapters.timeline.kinds import EventKind
@@ -38,20 +37,6 @@ def _detail_tone(kind: EventKind) -> Tone:
     """
     tone = entry_tone(kind)
     return tone if tone is Tone.BAD else Tone.NORMAL
-
-
-def earlier_events_hint(mode: Mode, *, is_recorded: bool) -> Sequence[Line]:
-    """Return lines that explain how to view or record events from before the console was started."""
-
-    def hint_line(text: str, command: str) -> Line:
-        """Return an explanation followed by a highlighted command."""
-        return (TextRun(text, Tone.MUTED), TextRun(command, Tone.KEY))
-
-    if is_recorded:
-        return (hint_line("Earlier events were recorded. To view them: ", ":earlier TIME"),)
-    record = hint_line("Earlier events were not recorded. To record: ", "ktui watch --record DIR")
-    replay = hint_line("Or on a KRaft controller: ", "ktui replay --metadata-log DIR --from TIME")
-    return (record,) if mode is Mode.ZOOKEEPER else (record, replay)
 
 
 def _topic_labels(group: EventGroup, shown: Sequence[TimelineEntry]) -> Labels:

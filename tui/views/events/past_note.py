@@ -9,7 +9,14 @@ from ktui.widgets.text.cells import Line, TextRun, Tone
 
 def past_lines(state: ConsoleState, *, is_recorded: bool, is_brief: bool) -> list[Line]:
     """Return the past's period, source and limits. `is_brief` leaves out the pointer to older events."""
+    lines = _coverage_lines(state, points_to_older=not (is_brief or is_recorded))
+    return [*lines, _pointer("To replay the recording:", ":earlier TIME")] if is_recorded else lines
+
+
+def _coverage_lines(state: ConsoleState, *, points_to_older: bool) -> list[Line]:
     past, now = state.past_events.past, state.now()
+    if not state.past_events.is_enabled:
+        return []
     if past is None:
         return [(TextRun(f"Before the console opened: {state.past_events.status}.", Tone.MUTED),)]
     period = describe_period(past, lambda at: state.times.short(at, now))
@@ -19,10 +26,8 @@ def past_lines(state: ConsoleState, *, is_recorded: bool, is_brief: bool) -> lis
     if past.source is None or not past.source.is_continuous:
         uses_log = state.settings.target is not None and state.settings.target.live_log
         lines.append(_pointer(*full_history_advice(state.snapshot.mode, uses_log=uses_log)))
-    elif not (is_brief or is_recorded or past.notes):
+    elif points_to_older and not past.notes:
         lines.append(_pointer("For older events:", "ktui events --since 6h"))
-    if is_recorded:
-        lines.append(_pointer("To replay the recording:", ":earlier TIME"))
     return lines
 
 

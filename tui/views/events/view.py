@@ -29,7 +29,7 @@ from ktui.tui.text.times import TimeFormatter
 from ktui.tui.text.traffic_changes import notable_changes
 from ktui.tui.views.detailed_table import SPACER_HEIGHT, DetailedTableView
 from ktui.tui.views.events import rows as events
-from ktui.tui.views.events.details import earlier_events_hint, entry_lines, event_group_lines
+from ktui.tui.views.events.details import entry_lines, event_group_lines
 from ktui.tui.views.events.elsewhere import changes_elsewhere
 from ktui.tui.views.events.past_note import past_lines
 from ktui.tui.views.events.rows import FilteredEventGroups
@@ -112,10 +112,8 @@ class EventsView(DetailedTableView):
         free, listed = self.size.height - _RESERVED_ROWS, self.table.model.count
         rows = (free - listed) // 2 if listed else free  # The other half is for the details.
         lines: list[Line] = []
-        if state.past_events.is_enabled:
+        if state.player is None:
             lines += past_lines(state, is_recorded=self._is_recorded, is_brief=rows < _MIN_ROWS_FOR_ADVICE)
-        elif state.player is None and (self._is_recorded or not listed):
-            lines += earlier_events_hint(state.snapshot.mode, is_recorded=self._is_recorded)
         if self._broker is None:
             lines[:0] = changes_elsewhere(state, rows, self.size.width, self._hint_height() - len(lines))
         if self._hint_panel.display != bool(lines):

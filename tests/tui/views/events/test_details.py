@@ -2,9 +2,8 @@ from __future__ import annotations
 
 from datetime import UTC
 
-from ktui.adapters.cluster.model import Mode
 from ktui.tui.text.times import TimeFormatter
-from ktui.tui.views.events.details import earlier_events_hint, entry_lines, event_group_lines
+from ktui.tui.views.events.details import entry_lines, event_group_lines
 from ktui.tui.views.events.rows import EventTimeFormat
 from ktui.widgets.text.cells import plain
 from tests.adapters.timeline.scripted_cluster import ScriptedCluster, topic, without
@@ -53,9 +52,3 @@ def test_event_details_wrap_a_long_topic_name_instead_of_truncating_it() -> None
     shown = entry_lines(scripted.reducer.timeline.view.stories[-1].entry(0), TIME_FORMAT, 80)
     assert max(len(plain(line)) for line in shown) <= 80
     assert name in "".join(plain(line).strip() for line in shown)
-
-
-def test_metadata_log_option_is_suggested_for_viewing_older_events_only_on_kraft() -> None:
-    hints = {mode: " ".join(map(plain, earlier_events_hint(mode, is_recorded=False))) for mode in Mode}
-    assert "--metadata-log" in hints[Mode.KRAFT]
-    assert "--metadata-log" not in hints[Mode.ZOOKEEPER]
