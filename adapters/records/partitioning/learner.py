@@ -238,11 +238,12 @@ def _explain_mismatch(pairs: list[tuple[int, bytes]], count: int) -> str:
     misplaced = sum(growth.observe(partition, key) for partition, key in pairs)
     matching = len(pairs) - misplaced
     no_match = f"no known partitioner matches the {len(pairs)} sampled keys"
-    if matching * 2 < len(pairs):
+    # Among a few keys, some partitioner fits most by chance, even if the producer chose the partitions.
+    if matching * 2 < len(pairs) or count**matching < _MIN_ODDS:
         return no_match
     share = f"{best} matches {matching} of {len(pairs)} keys"
-    earlier_count = growth.candidate
-    if earlier_count is not None and misplaced > 1:
+    earlier_count = growth.confirmed(is_partitioner_certain=True)
+    if earlier_count is not None:
         return f"{share}; the rest match an earlier count of {earlier_count} partitions, so partitions were added"
     # Any partitioner places one key in `count` correctly by chance. Allow three standard deviations.
     if matching <= (len(pairs) + 3 * sqrt(len(pairs) * (count - 1))) / count:

@@ -170,3 +170,12 @@ def test_partition_prediction_is_dropped_when_a_key_contradicts_the_detected_par
     assert learner.evidence(b"x").partition is not None
     learner.observe((partition_for_key("murmur2", b"odd", 12) + 1) % 12, b"odd")
     assert learner.evidence(b"x").partition is None
+
+
+@pytest.mark.parametrize("count", [3, 12, 50])
+@pytest.mark.parametrize("key_count", [3, 4])
+def test_a_few_keys_in_chosen_partitions_are_no_sign_of_added_partitions(count: int, key_count: int) -> None:
+    learner = PartitionerLearner(count)
+    for number, key in enumerate(keys(key_count)):
+        learner.observe(partition_for_key("murmur2", key, count) if number < 2 else 0, key)
+    assert "added" not in str(learner.evidence(b"x").why_all)
