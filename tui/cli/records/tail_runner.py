@@ -45,7 +45,7 @@ from ktui.tui.cli.output import AsyncStdout
 from ktui.tui.cli.progress_line import ProgressLine
 from ktui.tui.cli.records import tail_json, tail_text
 from ktui.tui.cli.records.tail_notes import LiveNotes
-from ktui.tui.cli.reports.gaps import completeness_exit_code, report_completeness
+from ktui.tui.cli.reports.gaps import RETRY, completeness_exit_code, report_completeness
 from ktui.tui.exports import record_json
 from ktui.tui.exports.csv_table import csv_line
 from ktui.tui.exports.record_lines import LineFormat, format_records
@@ -321,8 +321,18 @@ def _finish(engine: ActiveTail, *, as_json: bool, printed: Collection[str]) -> i
         return exit_code_for(error)
     if stopped is StopReason.DELETED:
         return ExitCode.REFUSED
-    report = completeness_exit_code if as_json else report_completeness
-    return report(is_complete=error is None and view.account.is_as_requested)
+    is_complete = error is None and view.account.is_as_requested
+    if as_json:
+        return completeness_exit_code(is_complete=is_complete)
+    return report_completeness(is_complete=is_complete, remedy=RETRY if error else _remedy(view))
+
+
+def _remedy(view: TailSnapshot) -> str | None:
+    """Return the advice for an incomplete result. A second run decodes no more, and finds the same damage."""
+    kinds = {gap.kind for gap in view.account.missed if not gap.is_expected}
+    if kinds - {GapKind.UNDECODED, GapKind.CORRUPT}:
+        return RETRY
+    return "Set up a format or schema that decodes the records" if GapKind.UNDECODED in kinds else None
 
 
 def _has_partial_result(view: TailSnapshot, error: AdapterError) -> bool:

@@ -17,6 +17,7 @@ from ktui.tui.cli.exits import ExitCode, print_error
 if TYPE_CHECKING:
     from ktui.adapters.cluster.model import ReadFailure
 
+RETRY: Final = "Run the command again"
 _ALLOWS_INCOMPLETE: Final = "ktui.allows_incomplete"
 
 
@@ -59,15 +60,15 @@ def failed_reads(faults: Iterable[ReadFailure]) -> list[ReadFailure]:
     return [fault for fault in faults if not (fault.is_denied or fault.is_unsupported)]
 
 
-def report_completeness(*, is_complete: bool) -> ExitCode:
-    """Say so if the result is incomplete, and return the exit code. The caller has printed what is missing."""
+def report_completeness(*, is_complete: bool, remedy: str | None = RETRY) -> ExitCode:
+    """Say so if the result is incomplete, and return the exit code. The caller has printed what is missing.
+
+    `remedy` is an imperative clause that says how to get the rest, or None if nothing can.
+    """
     code = completeness_exit_code(is_complete=is_complete)
     if not is_complete:
-        advice = (
-            ""
-            if code is ExitCode.DONE
-            else " Run the command again, or pass --allow-incomplete to accept it."
-        )
+        lead = "Pass" if remedy is None else f"{remedy}, or pass"
+        advice = "" if code is ExitCode.DONE else f" {lead} --allow-incomplete to accept it."
         print_error(f"The result is incomplete.{advice}")
     return code
 

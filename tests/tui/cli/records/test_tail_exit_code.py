@@ -15,7 +15,7 @@ from ktui.adapters.client import held_back
 from ktui.adapters.records.filters.parser import parse_filter
 from ktui.adapters.records.query_spec import RecordQuery
 from ktui.adapters.records.tail_spec import TailSpec
-from ktui.adapters.records.tail_start import EARLIEST, Offset
+from ktui.adapters.records.tail_start import EARLIEST, LastRecords, Offset
 from ktui.tui.cli.records import tail_runner
 from ktui.tui.cli.records.tail import tail
 from tests.support.clusters.log_cluster import FakePartition, LogCluster
@@ -182,3 +182,23 @@ async def test_records_that_retention_removed_are_no_failure(run, log):
 async def test_values_that_the_filter_cannot_decode_make_the_result_incomplete(run, log):
     log.append([(b"k", b"\0\0\0\0\7\x08paid")])
     assert await run(replace(SPEC, filter=parse_filter(".status=paid", 0))) == (2, 0, ["undecoded"])
+
+
+@pytest.mark.parametrize(
+    ("is_offline", "advice"), [(False, "Set up a format"), (True, "Run the command again")]
+)
+async def test_second_run_is_advised_only_if_it_can_help(run, cluster, log, capfd, is_offline, advice):
+    log.append([(b"k", b"\x08\x96\x01\xff\xfe\x00\x01")])
+    if is_offline:
+        cluster.topics["orders"][1].leader = -1
+    spec = replace(SPEC, filter=parse_filter("value*=PAID", 0))
+    assert await tail_runner.tail_topic(cluster.target, spec, as_json=False) == 2
+    assert f"The result is incomplete. {advice}" in capfd.readouterr().err
+
+
+@pytest.mark.parametrize(("start", "matches"), [(LastRecords(1), 4), (Offset(6), 2)])
+async def test_committed_records_behind_an_open_transaction_follow_any_start(run, log, start, matches):
+    log.begin_transaction()
+    for commits in (True, False, True):
+        log.append_other_transaction(commits=commits)
+    assert (await run(replace(SPEC, start=start)))[:2] == (0, matches)
