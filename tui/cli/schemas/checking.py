@@ -71,7 +71,8 @@ def intended_subjects(typed: str, names: Sequence[str]) -> list[str]:
     It lacks their `-value` or `-key`, differs only in case, or is one edit away. An edit of a digit does not count,
     because `orders2-value` is a likely name for a new subject.
     """
-    of_topic = [name for name in (f"{typed}-value", f"{typed}-key") if name in names]
+    suffixed = (f"{typed.lower()}-value", f"{typed.lower()}-key")
+    of_topic = [name for wanted in suffixed for name in names if name.lower() == wanted]
     return of_topic or [name for name in names if name != typed and _is_typo(typed.lower(), name.lower())][:2]
 
 

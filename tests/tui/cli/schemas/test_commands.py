@@ -11,6 +11,7 @@ import click
 import pytest
 
 from ktui.adapters.schemas.subjects import SchemaVersion
+from ktui.tui.cli.schemas.checking import intended_subjects
 from ktui.tui.cli.schemas.reading import schema_lines
 from tests.adapters.records.decoding.stub_registry import StubRegistry
 from tests.adapters.schemas.stateful_registry import StatefulRegistry
@@ -274,3 +275,7 @@ def test_schema_check_fails_for_a_mistyped_subject(stub, tmp_path, typed, may_li
     assert ("'orders-value'" in done.stderr) is may_list
     if typed == "order-value":
         assert run(stub, "check", typed, str(file), "--new-subject").returncode == 0
+
+
+def test_topic_name_in_another_case_is_a_mistyped_subject() -> None:
+    assert intended_subjects("Orders", ["orders-key", "orders-value", "x"]) == ["orders-value", "orders-key"]
