@@ -34,7 +34,7 @@ from ktui.adapters.changes.plan import ChangePlan, PlanDraft, TopicImpact
 from ktui.adapters.changes.preconditions import Preconditions
 from ktui.adapters.changes.shell import format_ktui_command, with_confirmation
 from ktui.adapters.changes.topic_spec import parse_configs
-from ktui.adapters.changes.topics.bulk import TOPICS_PER_BATCH, match_args, merged_warnings
+from ktui.adapters.changes.topics.bulk import TOPICS_PER_BATCH, counting_phrase, match_args, merged_warnings
 from ktui.adapters.changes.topics.bulk_progress import BulkProgress
 from ktui.adapters.changes.topics.configs import SETTING_FIELDS, ConfigOwner, config_owners_from_field
 from ktui.adapters.changes.user_sources import sharing_group_scans
@@ -119,7 +119,7 @@ class AlterConfigsOperation(Operation[AlterConfigs]):
         """Require the count if the user has not named each topic, or cannot be expected to read the list."""
         count = len(change.topics)
         if change.patterns or count > TOPICS_PER_BATCH:
-            return Confirmation.phrase(f"change {count} {plural(count, 'topic')}")
+            return Confirmation.phrase(counting_phrase("change", count, change.patterns))
         return YES
 
     def command_args(self, change: AlterConfigs) -> tuple[str, ...]:

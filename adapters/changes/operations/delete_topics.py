@@ -31,6 +31,7 @@ from ktui.adapters.changes.topic_spec import DeleteTopic
 from ktui.adapters.changes.topics.bulk import (
     TOPICS_PER_BATCH,
     TOPICS_PLANNED_AT_ONCE,
+    counting_phrase,
     match_args,
     merged_warnings,
 )
@@ -84,7 +85,7 @@ class DeleteTopicsOperation(Operation[DeleteTopics]):
         return ChangeSubject.topics(*(topic.name for topic in change.topics))
 
     def confirmation(self, change: DeleteTopics) -> Confirmation:
-        return Confirmation.phrase(f"delete {len(change.topics)} {plural(len(change.topics), 'topic')}")
+        return Confirmation.phrase(counting_phrase("delete", len(change.topics), change.patterns))
 
     def command_args(self, change: DeleteTopics) -> tuple[str, ...]:
         if change.patterns:

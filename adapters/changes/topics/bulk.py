@@ -5,6 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Sequence
 from typing import Final
 
+from ktui.adapters.common.formats import plural
+
 TOPICS_PER_BATCH: Final = 50
 """The most topics that are checked or changed at a time, so that no request times out behind the others."""
 TOPICS_PLANNED_AT_ONCE: Final = 10
@@ -14,6 +16,15 @@ TOPICS_PLANNED_AT_ONCE: Final = 10
 def match_args(patterns: Iterable[str]) -> tuple[str, ...]:
     """Return the options that select topics by these patterns."""
     return tuple(word for pattern in patterns for word in ("--match", pattern))
+
+
+def counting_phrase(verb: str, count: int, patterns: Iterable[str]) -> str:
+    """Return the phrase that confirms a change, such as `delete 60 topics`.
+
+    An unset variable turns `"$PREFIX*"` into `*`, which the phrase for a narrower pattern must not confirm.
+    """
+    extent = "" if all(pattern.strip("*") for pattern in patterns) else "all "
+    return f"{verb} {extent}{count} {plural(count, 'topic')}"
 
 
 def merged_warnings(topics: Sequence[str], warnings: Iterable[Sequence[str]]) -> Iterator[str]:

@@ -132,3 +132,12 @@ async def test_each_batch_of_a_config_change_is_checked_again(
     outcome = await stage.operator.apply(plan, typed="change 2 topics", report=recreate)
     assert outcome.is_done is not is_recreated
     assert ("Not changed: others." in outcome.notes) is is_recreated
+
+
+@pytest.mark.parametrize("patterns", [("*",), ("tmp.*", "**")])
+async def test_bare_wildcard_is_not_confirmed_by_the_count_alone(cluster, executor, patterns) -> None:
+    plan = await executor.plan(replace(DELETION, patterns=patterns))
+    assert plan.confirmation.expected == "delete all 12 topics"
+    with pytest.raises(GuardError):
+        await executor.apply(plan, typed="delete 12 topics")
+    assert set(NAMES) <= set(cluster.topics)
