@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable, Sequence
+from typing import Final
 
 import click
 
@@ -11,17 +13,27 @@ from ktui.adapters.changes.topic_checks import TopicMissingError
 from ktui.adapters.changes.topic_matching import matching_topics
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import NothingToDoError
-from ktui.adapters.common.name_selection import split_topic_lists
 from ktui.adapters.live.oneshot import open_cluster
 from ktui.adapters.polling.scope import CHANGE
 from ktui.tui.cli.changes.run_change import execute_change, validate_change
 
+_FOREIGN_CHARACTER: Final = re.compile(r"[^a-zA-Z0-9._*?\[\]!-]")
+
 
 def parse_patterns(given: Sequence[str]) -> tuple[str, ...]:
-    """Return the patterns of `--match`. Raises UsageError for a blank one, as an unset shell variable gives."""
+    """Return the patterns of `--match`. Raises UsageError for one that is blank or that no topic can match.
+
+    Lists are not split as in a read, because `tmp.{a,b*,c}` would select `b*`.
+    """
     if not all(text.strip() for text in given):
         raise click.UsageError("--match: must not be empty.")
-    return tuple(split_topic_lists(given))
+    for text in given:
+        if found := _FOREIGN_CHARACTER.search(text):
+            raise click.UsageError(
+                f"--match {text!r}: no topic name contains {found[0]!r}. The wildcards are *, ? and [12]. "
+                "Repeat --match for several patterns."
+            )
+    return tuple(dict.fromkeys(given))
 
 
 async def change_matching_topics(
