@@ -26,17 +26,23 @@ async def gather_deletions(deletions: Mapping[str, Awaitable[T]]) -> dict[str, T
 
 
 def combine_deletions(
-    results: Mapping[str, ChangeEvidence | AdapterError], noun: str, *, pending: OutcomeState
+    results: Mapping[str, ChangeEvidence | AdapterError],
+    noun: str,
+    *,
+    pending: OutcomeState,
+    skipped: int = 0,
 ) -> ChangeEvidence:
     """Combine the results of individual deletions, by name. Raises the first error if all of them failed.
 
     `noun` is the plural of the resource type. `pending` is the state if a deletion is not visible yet.
+    `skipped` is the number of further deletions that were given up after failures.
     """
     sent = [result for result in results.values() if isinstance(result, ChangeEvidence)]
     failed = {name: result for name, result in results.items() if isinstance(result, AdapterError)}
     if not sent:
         raise next(iter(failed.values()))
-    done, count = sum(evidence.is_confirmed for evidence in sent), len(results)
+    done = sum(evidence.is_confirmed for evidence in sent)
+    count = len(results) + skipped
     notes = [
         message
         for evidence in sent
@@ -46,6 +52,8 @@ def combine_deletions(
         str(error) if _names_its_resource(error) else f"{name} was not deleted: {error}"
         for name, error in failed.items()
     ]
+    if skipped:
+        notes.append(f"The remaining {skipped:,} were not attempted, because a whole batch failed.")
     text = f"Deleted {done} {noun}." if done == count else f"Deleted {done} of {count} {noun}."
     if any(evidence.is_unknown for evidence in sent):
         return ChangeEvidence(text, False, notes=tuple(notes))

@@ -195,7 +195,8 @@ class AlterConfigsOperation(Operation[AlterConfigs]):
             except AdapterError as error:
                 if not progress.sent:
                     raise
-                errors = [error]
+                # A refusal ends with "Nothing was changed", which is true only of this batch.
+                errors = [with_message(error, f"The next batch was not applied: {error}")]
             if errors or progress.sent != progress.done:
                 break
         if not progress.sent:

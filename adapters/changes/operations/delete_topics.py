@@ -169,8 +169,15 @@ class DeleteTopicsOperation(Operation[DeleteTopics]):
             results |= await gather_deletions(
                 {topic.name: _delete(context, topic, definition, progress) for topic, definition in batch}
             )
-        evidence = combine_deletions(results, plural(len(results), "topic"), pending=OutcomeState.QUEUED)
-        advice = (progress.advice(),) if change.patterns and not evidence.is_complete else ()
+            # On an unreachable cluster, the timeouts of thousands of checks would add up.
+            if progress.sent.isdisjoint(topic.name for topic, _ in batch):
+                break
+        noun = plural(len(planned), "topic")
+        evidence = combine_deletions(
+            results, noun, pending=OutcomeState.QUEUED, skipped=len(planned) - len(results)
+        )
+        is_unfinished = evidence.is_unknown or not evidence.is_complete
+        advice = (progress.advice(),) if change.patterns and is_unfinished else ()
         return replace(evidence, notes=(*evidence.notes, *notes, *advice))
 
 

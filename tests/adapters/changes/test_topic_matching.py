@@ -10,7 +10,7 @@ import pytest
 
 from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
 from ktui.adapters.changes.kafka_admin import BrokerAdmin
-from ktui.adapters.changes.operations import alter_configs
+from ktui.adapters.changes.operations import alter_configs, delete_topics
 from ktui.adapters.changes.operations.alter_config import AlterConfig
 from ktui.adapters.changes.operations.alter_configs import AlterConfigs
 from ktui.adapters.changes.operations.delete_topics import DeleteTopics
@@ -132,6 +132,7 @@ async def test_each_batch_of_a_config_change_is_checked_again(
     outcome = await stage.operator.apply(plan, typed="change 2 topics", report=recreate)
     assert outcome.is_done is not is_recreated
     assert ("Not changed: others." in outcome.notes) is is_recreated
+    assert outcome.is_done or outcome.notes[0].startswith("The next batch was not applied: ")
 
 
 @pytest.mark.parametrize("patterns", [("*",), ("tmp.*", "**")])
@@ -141,3 +142,16 @@ async def test_bare_wildcard_is_not_confirmed_by_the_count_alone(cluster, execut
     with pytest.raises(GuardError):
         await executor.apply(plan, typed="delete 12 topics")
     assert set(NAMES) <= set(cluster.topics)
+
+
+async def test_deletion_stops_after_a_batch_in_which_every_topic_fails(
+    cluster, executor, monkeypatch
+) -> None:
+    monkeypatch.setattr(delete_topics, "TOPICS_PER_BATCH", 2)
+    plan = await executor.plan(DELETION)
+    cluster.groups["late"] = {(name, 0): 0 for name in NAMES[1:4]}
+    outcome = await executor.apply(plan, typed="delete 12 topics")
+    assert [name for name in cluster.topics if name.startswith("tmp.")] == NAMES[1:]
+    assert outcome.sentence == "Deleted 1 of 12 topics."
+    assert "The remaining 8 were not attempted" in outcome.notes[-2]
+    assert outcome.notes[-1].startswith("To finish")
