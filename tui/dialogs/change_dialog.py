@@ -20,6 +20,7 @@ from ktui.adapters.changes.topics.bulk import TOPICS_PER_BATCH
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.common.concurrency import shielded
 from ktui.adapters.common.errors import AdapterError, RequestError
+from ktui.adapters.common.formats import first_few
 from ktui.tui.console.feed_calls import run_on_feed
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.dialogs.change_plan import READING, is_successful, outcome_lines, plan_lines, target_line
@@ -94,7 +95,7 @@ class ChangeDialog(ConfirmName):
         """
         subject, confirmation = self._describe(change)
         self._subject = subject.text
-        names = (line(safe(", ".join(subject.names[:TOPICS_PER_BATCH]))),) if len(subject.names) > 1 else ()
+        names = (line(safe(first_few(subject.names, TOPICS_PER_BATCH))),) if len(subject.names) > 1 else ()
         settings = state.settings
         suffix = ", including leading and trailing spaces:" if confirmation.has_surrounding_spaces else ":"
         super().__init__(
