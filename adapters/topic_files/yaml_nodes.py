@@ -12,6 +12,8 @@ from ktui.frozen import mutable
 
 MAX_DEPTH: Final = 100
 MAX_ALIASED_VALUES: Final = 1_000_000
+_CHARACTERS_PER_VALUE: Final = 64
+"""A long scalar counts as several values, because a list of aliases is joined into one text."""
 STANDARD_TAG: Final = "tag:yaml.org,2002:"
 _LOADER: Final[Any] = yaml.CSafeLoader if yaml.__with_libyaml__ else yaml.SafeLoader
 
@@ -60,9 +62,10 @@ def _check_limits(text: str) -> None:
     aliased = 0
     for event in yaml.parse(text, _LOADER):
         if isinstance(event, yaml.ScalarEvent):
-            parents[-1].values += 1
+            weight = 1 + len(event.value) // _CHARACTERS_PER_VALUE
+            parents[-1].values += weight
             if event.anchor:
-                anchors[event.anchor] = _Extent()
+                anchors[event.anchor] = _Extent(weight)
             continue
         if isinstance(event, yaml.CollectionStartEvent):
             parents.append(_Extent(levels=1, is_open=True))
@@ -107,7 +110,8 @@ def entries_of(node: Node | None, what: str) -> dict[str, Node]:
     for key, value in node.value:
         if key.tag == f"{STANDARD_TAG}merge":
             for source in value.value if isinstance(value, SequenceNode) else (value,):
-                merged = entries_of(source, f"a merge into {what}") | merged
+                for merged_name, item in entries_of(source, f"a merge into {what}").items():
+                    merged.setdefault(merged_name, item)
         elif (name := text_of(key, f"a key of {what}")) in own:
             raise MalformedError(line_of(key), f"{name} appears twice in {what}")
         else:

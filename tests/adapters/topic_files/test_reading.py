@@ -115,6 +115,7 @@ def aliases(count: int, copies: int) -> str:
         ("[" * 101 + "]" * 101, "line 1: the nesting exceeds the limit of 100"),
         (aliases(200, 1), "the nesting exceeds"),
         (aliases(9, 10), "line 7: aliases repeat more than 1,000,000"),
+        (f"a: &a {'x' * 64_000}\nb: [{'*a,' * 1000}]", "line 2: aliases repeat"),
         ("&a [*a]", "aliases repeat"),
     ],
     ids=lambda value: value[-24:],
