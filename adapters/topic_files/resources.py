@@ -40,16 +40,15 @@ def declared_topics(document: Node, file: str, note: Note) -> Iterator[DeclaredT
         for item in document.value:
             yield from declared_topics(item, file, note)
         return
-    if not isinstance(document, MappingNode):
-        return
-    kinds = [value for key, value in document.value if key.value == "kind"]
-    if not any(map(_may_hold_topics, kinds)):
+    if not (isinstance(document, MappingNode) and _may_hold_topics(document)):
         return
     fields = entries_of(document, "the resource")
     kind, version = (_text(fields, key) or "" for key in ("kind", "apiVersion"))
     if kind.endswith("List") and "items" in fields:
         yield from declared_topics(fields["items"], file, note)
-    elif version.startswith(f"{API_GROUP}/") and kind != f"{KIND}List":
+    elif (
+        version.startswith(f"{API_GROUP}/") and kind != f"{KIND}List" and (not kind or _resembles_topic(kind))
+    ):
         if kind != KIND:
             raise MalformedError(line_of(fields.get("kind", document)), f"kind must be {KIND}")
         yield _topic(fields, file, line_of(document), note)
@@ -59,8 +58,17 @@ def declared_topics(document: Node, file: str, note: Note) -> Iterator[DeclaredT
         note(line_of(document), f"a {KIND} of {version}, because only those of {API_GROUP} are supported")
 
 
-def _may_hold_topics(kind: Node) -> bool:
-    return isinstance(kind, ScalarNode) and (kind.value == "List" or KIND.lower() in kind.value.lower())
+def _may_hold_topics(document: MappingNode) -> bool:
+    """Return whether to read a resource. Those of other kinds need not be valid."""
+    scalars = [(key.value, value.value) for key, value in document.value if isinstance(value, ScalarNode)]
+    if kinds := [value for key, value in scalars if key == "kind"]:
+        return any(kind == "List" or _resembles_topic(kind) for kind in kinds)
+    is_strimzi = any(key == "apiVersion" and value.startswith(API_GROUP) for key, value in scalars)
+    return is_strimzi or any(key.tag == f"{STANDARD_TAG}merge" for key, _ in document.value)
+
+
+def _resembles_topic(kind: str) -> bool:
+    return KIND.lower() in kind.lower() or bool(get_close_matches(kind.lower(), [KIND.lower()], 1, 0.8))
 
 
 def _topic(fields: Mapping[str, Node], file: str, line: int, note: Note) -> DeclaredTopic:

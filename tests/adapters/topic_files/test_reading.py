@@ -81,6 +81,13 @@ def test_directory_is_searched_without_hidden_files_and_those_of_other_tools(tmp
         read_topic_files([str(tmp_path)])
 
 
+def test_kind_may_come_from_a_merge_and_other_strimzi_kinds_are_skipped(tmp_path: Path) -> None:
+    others = ("Kafka", "KafkaUser", "KafkaBridge", "KafkaConnect", "KafkaNodePool", "KafkaRebalance")
+    text = "- &a {apiVersion: kafka.strimzi.io/v1, kind: KafkaTopic, metadata: {name: a}}\n"
+    text += "- {<<: *a, metadata: {name: b}}\n" + "".join(f"- {{<<: *a, kind: {kind}}}\n" for kind in others)
+    assert read(tmp_path, text) == [DeclaredTopic("a"), DeclaredTopic("b")]
+
+
 def aliases(count: int, copies: int) -> str:
     return "a0: &a0 x\n" + "".join(f"a{n + 1}: &a{n + 1} [{f'*a{n},' * copies}]\n" for n in range(count))
 
@@ -109,6 +116,8 @@ def aliases(count: int, copies: int) -> str:
         (HEAD, "line 1: the KafkaTopic has neither"),
         (HEAD + "metadata: {name: a b}", "line 3: 'a b' is not a valid topic name"),
         (ORDERS.replace("KafkaTopic", "Kafkatopic"), "line 2: kind must be KafkaTopic"),
+        (f"{ORDERS}---\n" + ORDERS.replace("KafkaTopic", "KafkaTopc"), "line 7: kind must be KafkaTopic"),
+        (f"{ORDERS}---\n" + ORDERS.replace("kind", "Kind"), "line 6: kind must be KafkaTopic"),
         ("kind: KafkaTopic", "line 1: the KafkaTopic has no apiVersion"),
         ("ü: 1\nb: \x1b", "line 2: YAML does not allow the character U+001B"),
         ("[" * 200_000, "nesting"),
