@@ -81,3 +81,17 @@ async def test_fewer_partitions_and_an_extra_topic_have_no_command() -> None:
         "Kafka cannot remove partitions from orders. Set partitions to 3 in its file.",
         "secret is in no file. Add it with ktui topic export.",
     ]
+
+
+async def test_config_that_a_command_would_not_set_as_written_has_no_command() -> None:
+    wanted = (
+        DeclaredTopic("orders", configs={"retention.ms": "7d", "cleanup.policy": "compact\n"}),
+        DeclaredTopic("a", configs={"--confirm": "a"}),
+        DeclaredTopic("b", configs={"cleanup.policy": "compact,\ndelete"}),
+    )
+    assert (await corrections(*wanted))[0] == [
+        "ktui config set cleanup.policy=compact --topic orders",
+        "orders has no command: Kafka needs retention.ms as a number, 604800000 instead of 7d. Correct its file.",
+        "a has no command: '--confirm' is not the name of a config. Correct its file.",
+        "b has no command: the value of cleanup.policy contains a line break or a control character. Correct its file.",
+    ]

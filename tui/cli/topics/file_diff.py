@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import AsyncExitStack
-from typing import NamedTuple
+from typing import Final, NamedTuple
 
 from ktui.adapters.client.connections.cluster_options import options_for_changes
 from ktui.adapters.common.formats import counted
@@ -24,6 +25,8 @@ from ktui.tui.cli.text_table import table_lines
 from ktui.tui.cli.topics.diff import difference_cells
 from ktui.tui.cli.two_clusters import NamedCluster, open_named
 from ktui.tui.text.sanitise import safe
+
+_CONFIG_NAME: Final = re.compile(r"\w[\w.-]*")
 
 
 class Correction(NamedTuple):
@@ -78,12 +81,15 @@ def correct(difference: Difference, declared: DeclaredTopic | None, options: Seq
     name, kind, config, wanted, actual = difference
     if declared is None:
         return Correction(None, f"{name} is in no file. Add it with ktui topic export.")
+    for key, value in declared.configs.items():
+        if (kind is DifferenceKind.MISSING or key == config) and (fault := _config_fault(key, value)):
+            return Correction(None, f"{name} has no command: {fault}. Correct its file.")
     if kind is DifferenceKind.MISSING:
         words = ["topic", "create", Positional(name), *_creation_options(declared)]
     elif kind is DifferenceKind.REPLICATION_FACTOR:
         words = ["partition", "reassign", "--topic", name, "--replication-factor", str(wanted)]
     elif kind is DifferenceKind.CONFIG:
-        change = ["delete", str(config)] if wanted is None else ["set", f"{config}={wanted}"]
+        change = ["delete", str(config)] if wanted is None else ["set", f"{config}={str(wanted).strip()}"]
         words = ["config", *change, "--topic", name]
     elif int(wanted or 0) < int(actual or 0):
         return Correction(
@@ -94,12 +100,25 @@ def correct(difference: Difference, declared: DeclaredTopic | None, options: Seq
     return Correction(SuggestedCommand(words).render(options))
 
 
+def _config_fault(key: str, value: str) -> str | None:
+    """Return why a printed command would not set the value that the file has, if it would not."""
+    from ktui.adapters.changes.topic_spec import to_broker_value
+
+    if not _CONFIG_NAME.fullmatch(key):
+        return f"{key!r} is not the name of a config"
+    if not (text := value.strip()).isprintable():
+        return f"the value of {key} contains a line break or a control character"
+    if (number := to_broker_value(key, text)) != text:
+        return f"Kafka needs {key} as a number, {number} instead of {text}"
+    return None
+
+
 def _creation_options(topic: DeclaredTopic) -> Iterator[str]:
     for option, count in (("--partitions", topic.partitions), ("--replication-factor", topic.replicas)):
         if count is not None:
             yield from (option, str(count))
     for key, value in topic.configs.items():
-        yield from ("--config", f"{key}={value}")
+        yield from ("--config", f"{key}={value.strip()}")
 
 
 def _place(declared: DeclaredTopic | None) -> dict[str, object]:
