@@ -282,6 +282,7 @@ class TableScreen(View):
         """Return the arranger of the active table."""
         table = self.active_table
         if table not in self._arrangers:
+            table.is_untouched = lambda: self.is_untouched
             self._arrangers[table] = TableArranger(
                 table,
                 self,

@@ -119,12 +119,6 @@ class TableView(TableScreen):
         empty_text = self.replace_if_paused(self.empty_text(model))
         self.table.empty_text = empty_text if model.count else self._explained(empty_text)
         previous_key = self.table.cursor_key
-        if (
-            self._lists_worst_first
-            and self.is_untouched
-            and (model.index_of(previous_key) or 0) >= len(self.table.visible_rows)
-        ):
-            self.table.stay_on_top()  # Following a row that nobody chose would scroll the worst out of sight.
         self.table.show(model)
         self._displayed_filter = self.name_filter.text
         if self.table.listed_rows.count:
@@ -138,11 +132,6 @@ class TableView(TableScreen):
             ):
                 self.table.move_to_index(0)
         self.show_title()
-
-    @property
-    def _lists_worst_first(self) -> bool:
-        """Return whether unhealthy rows have been moved to the top."""
-        return False
 
     def empty_text(self, model: RowModel) -> str:
         """Return the message to show when the table has no rows."""

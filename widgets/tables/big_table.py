@@ -134,6 +134,10 @@ class BigTable(ScrollView, can_focus=True, inherit_bindings=False):
         """Whether the owner displays marks. Only then does marking a row advance the cursor."""
         self.arranger: Callable[[RowModel], None] | None = None
         """The function that receives each new model, and passes its sorted and filtered rows to `show_arranged`."""
+        self.is_untouched: Callable[[], bool] = lambda: False
+        """The function that returns whether the user has yet to act. Until then, a cursor on top stays there."""
+        self._chosen_key: Hashable | None = None
+        """The row that was last opened or selected by its key, which even an untouched cursor follows."""
         self._model: RowModel = EMPTY_MODEL
         """The rows as they are listed."""
         self._marks: frozenset[Hashable] = frozenset()
@@ -289,6 +293,7 @@ class BigTable(ScrollView, can_focus=True, inherit_bindings=False):
         """Move the cursor to the row with this key, and return whether the row exists."""
         index = self._model.index_of(key)
         if index is not None:
+            self._chosen_key = key
             self.move_to_index(index)
         return index is not None
 
@@ -324,10 +329,12 @@ class BigTable(ScrollView, can_focus=True, inherit_bindings=False):
     def _restore_cursor(self) -> None:
         """Put the cursor on its row in the new model, or on the nearest index if the row is gone.
 
-        With `follow_top`, a cursor on the first row stays there.
+        A cursor on the first row stays there with `follow_top`, or if nobody chose that row.
         """
         count = self._model.count
-        stays_on_top = (self._follow_top or self._stays_on_top) and self._index <= 0
+        # A table that was only emptied for a moment returns to its row.
+        is_unchosen = self._index == 0 and self._key != self._chosen_key and self.is_untouched()
+        stays_on_top = is_unchosen or ((self._follow_top or self._stays_on_top) and self._index <= 0)
         self._stays_on_top = False
         found = None if self._key is None or stays_on_top else self._model.index_of(self._key)
         if self._returns_to_top and (found is None or found >= self._body_height):
@@ -511,6 +518,7 @@ class BigTable(ScrollView, can_focus=True, inherit_bindings=False):
     def action_select(self) -> None:
         """Post `Selected` for the row under the cursor."""
         if self._index >= 0:
+            self._chosen_key = self._key
             self.post_message(self.Selected(self, self._key, index=self.cursor_index))
 
     def action_mark(self) -> None:

@@ -89,7 +89,6 @@ class GroupListView(DetailedTableView):
         self._cache_key: Hashable = None
         self._ordered_at = 0.0
         self._cached_rows: rows.GroupRows = rows.GroupRows((), EMPTY_GROUPS)
-        self._follows_top_row = True
         self._lag_width = 0
         """The width of the longest lag shown so far. Long names must not cut off its digits."""
 
@@ -182,20 +181,11 @@ class GroupListView(DetailedTableView):
         return frozenset(found)
 
     def show_model(self, model: RowModel) -> None:
-        """Display new rows, and keep the cursor on the top row until the user presses a key or clicks."""
-        # Until the user interacts, select the group that is worst now rather than the one that was worst before.
-        self._follows_top_row = self._follows_top_row and self.is_untouched
+        """Display new rows, and fit the lag column to them."""
         super().show_model(model)
-        if self._follows_top_row:
-            self.table.move_to_index(0)
         if isinstance(self.table.model, rows.GroupRows):
             self._fit_lag_column(self.table.model)
         self.post_message(OthersInSight())
-
-    def hide(self) -> None:
-        """Hide the view, and stop moving the cursor to the top row."""
-        super().hide()
-        self._follows_top_row = False
 
     def details(self) -> Steps[Sequence[Line]]:
         """Build the detail lines for the selected group."""

@@ -118,14 +118,8 @@ class TopicChoice(TopicsView):
         )
 
     def show_model(self, model: RowModel) -> None:
-        """Show the rows, and open a topic if the filter identifies one.
-
-        The cursor stays on the busiest topic until the rates are known or the user moves it.
-        """
-        stays_on_top = self.table.cursor_index <= 0 and not self._is_by_rate and self.is_untouched
+        """Show the rows, and open a topic if the filter identifies one."""
         super().show_model(model)
-        if stays_on_top:
-            self.table.move_to_index(0)
         self._is_by_rate = bool(self._ordered_by[0].busiest(1))
         if self._is_exact_name and self.is_shown:
             self._open_records(self.filter_text)

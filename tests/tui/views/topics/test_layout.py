@@ -76,3 +76,15 @@ async def test_row_chosen_while_a_new_order_is_built_keeps_the_cursor(
         view.update_view()
         await ui.until(lambda: view.table.listed_rows.row(0).key == "t-59")
         assert view.table.cursor_key == "t-02"
+
+
+@pytest.mark.parametrize(("keys", "selected"), [("", "t-59"), ("jk", "t-00")])
+async def test_only_an_untouched_cursor_stays_on_top_when_the_rates_arrive(keys: str, selected: str) -> None:
+    names = [f"t-{number:02}" for number in range(60)]
+    async with console(kraft([topic(name, 1) for name in names]), first_screen="topics") as ui:
+        table = ui.app.pages.view.table
+        await ui.until(lambda: table.cursor_key == "t-00")
+        await ui.press(*keys)
+        await ui.move(rates({name: (10.0 * number,) * 3 for number, name in enumerate(names)}), 30)
+        await ui.until(lambda: table.listed_rows.row(0).key == "t-59")
+        assert table.cursor_key == selected
