@@ -65,20 +65,31 @@ def change_mark(change: TrafficChange, now: float, width: int, times: TimeFormat
     # Rounded down like other ages, so that events keep their order.
     ago = age(seconds) if seconds >= 60 else "<1m"
     if change.may_be_earlier:
-        ago = f"≥{ago}" if seconds >= 60 else "?m"
+        ago = f"≥{ago}" if seconds >= 60 else ""  # A lower bound of less than a minute says nothing.
     if change.kind == "pause":
         lasted = f" paused {age(change.lasted_s)}"
-        return TextRun(_longest_that_fits((f"{lasted}, {ago} ago", lasted, " paused"), width), Tone.MUTED)
-    short = f" {_MARK_VERBS[change.kind]} {ago}"
+        return TextRun(
+            _longest_that_fits((f"{lasted}, {ago} ago" if ago else lasted, lasted, " paused"), width),
+            Tone.MUTED,
+        )
+    short = f" {_MARK_VERBS[change.kind]} {ago}".rstrip()
+    long = f"{short} ago" if ago else short
     was = f", was {rate(change.before)}" if change.before else ""
     at = f" at {times.clock(change.at)}" if times and not change.may_be_earlier else ""
-    timed = f" {_MARK_VERBS[change.kind]}{at}" if at and seconds < 60 else f"{short} ago{at}"
+    timed = f" {_MARK_VERBS[change.kind]}{at}" if at and seconds < 60 else f"{long}{at}"
     # The width chooses the wording, so that all marks in a column use the same one.
-    whole = (f"{timed}{was}", f"{short} ago{was}", f"{short} ago", short)
+    whole = (f"{timed}{was}", f"{long}{was}", long, short)
     verbs = whole if width >= SHORT_MARK_WIDTH else ()
     tiny = f" {_TINY_VERBS[change.kind]}"
-    forms = (*verbs, f"{tiny} {ago}", tiny)
+    forms = (*verbs, f"{tiny} {ago}".rstrip(), tiny)
     return TextRun(_longest_that_fits(forms, width), Tone.ACCENT)
+
+
+def ageless_mark(change: TrafficChange) -> TextRun:
+    """Return only the verb of a mark, such as ` stopped`."""
+    if change.kind == "pause":
+        return TextRun(" paused", Tone.MUTED)
+    return TextRun(f" {_MARK_VERBS[change.kind]}", Tone.ACCENT)
 
 
 def _longest_that_fits(forms: Sequence[str], width: int) -> str:

@@ -2,19 +2,24 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Final
 
 from ktui.widgets.tables.columns import PlacedColumn
-from ktui.widgets.tables.name_layout import READABLE_WIDTH
 from ktui.widgets.tables.names import TableNames
 from ktui.widgets.tables.rows import Row
-from ktui.widgets.text.cells import SELECTED_MARK, Align, Line, TextRun, Tone, as_line
-from ktui.widgets.text.fitting import fit_line, text_width
+from ktui.widgets.text.cells import SELECTED_MARK, Align, Line, TextRun, Tone, as_line, plain
+from ktui.widgets.text.fitting import cell_width, fit_line, text_width
 
 GUTTER: Final = 3
 """The width of the gutter: the selection mark, the row's symbol and a space."""
 MARK_SIGN: Final = "*"
+_MIN_WIDTH_BESIDE_NOTE: Final = 19
+"""The least width that a note leaves to a long name, provided that no word is cut."""
+_ENOUGH_BESIDE_NOTE: Final = 22
+"""The width from which a name is readable although a word is cut."""
+_WORD: Final = re.compile(r"[^\W_]+")
 
 SizedCell = tuple[Line, int, Align, int]
 """A cell's runs with their names shortened, its width, its alignment and the gap after it."""
@@ -24,15 +29,17 @@ _UNSELECTED: Final[SizedCell] = ((TextRun(" ", Tone.MARK),), 1, Align.LEFT, 0)
 
 
 class NotedCell(tuple[TextRun, ...]):
-    """A cell that has shrunk for a note. If the names can spare the room, they take `note` and the cell is `whole`."""
+    """A cell that has shrunk for a note. If the names have the room, they take the note and the cell is `whole`."""
 
     whole: Line
-    note: TextRun
+    notes: Sequence[TextRun]
+    """The forms of the note, longest first."""
 
     @classmethod
-    def of(cls, runs: Line, whole: Line, note: TextRun) -> NotedCell:
+    def of(cls, runs: Line, whole: Line, notes: Sequence[TextRun]) -> NotedCell:
         cell = cls(runs)
-        cell.whole, cell.note = whole, note
+        cell.whole = whole
+        cell.notes = notes
         return cell
 
 
@@ -48,17 +55,18 @@ def sized_cells(
     """Yield a row's gutter, its cells and the padding that fills `width`."""
     yield _SELECTED if is_selected else _UNSELECTED
     yield (_gutter_symbol(row),), GUTTER - 1, Align.LEFT, 0
-    room, noted = width - GUTTER, _note_beside_name(row, columns)
+    room = width - GUTTER
+    note = _note_beside_name(row, columns, names)
     for column in columns:
         spec, size, gap = column.spec, column.width, column.gap
         if size + gap > room:
             size, gap = min(size, room), max(0, room - size)
         runs = as_line(row.cells[column.index]) if column.index < len(row.cells) else ()
-        if noted and column is columns[0]:
-            cells = size - text_width(noted.note.text)
-            runs = (*fit_line(names.shorten(runs, cells, column), cells), noted.note)
+        if note and column is columns[0]:
+            cells = size - text_width(note.text)
+            runs = (*fit_line(names.shorten(runs, cells, column), cells), note)
         elif spec.spark_width:
-            runs = noted.whole if noted and row.cells[column.index] is noted else runs
+            runs = cell.whole if note and isinstance(cell := row.cells[column.index], NotedCell) else runs
             runs = runs[:1] if column.width < spec.width else runs
         elif clipped and runs and (text := clipped.get((column.index, runs[0].text))):
             runs = (TextRun(text, runs[0].tone), *(runs[1:] if text_width(text) < size else ()))
@@ -69,13 +77,25 @@ def sized_cells(
     yield (), room, Align.LEFT, 0
 
 
-def _note_beside_name(row: Row, columns: Sequence[PlacedColumn]) -> NotedCell | None:
-    """Return the cell whose note moves beside the name, if that stays recognizable or whole."""
+def _note_beside_name(row: Row, columns: Sequence[PlacedColumn], names: TableNames) -> TextRun | None:
+    """Return the longest form of a row's note that leaves the name readable or whole, if there is one."""
     if not (columns and columns[0].spec.holds_names and NotedCell in map(type, row.cells)):
         return None
-    names, noted = columns[0], next(cell for cell in row.cells if type(cell) is NotedCell)
-    needed = sum(text_width(run.text) for run in (*as_line(row.cells[names.index]), noted.note))
-    return noted if names.width >= min(READABLE_WIDTH, needed) else None
+    noted = next(cell for cell in row.cells if type(cell) is NotedCell)
+    name = as_line(row.cells[columns[0].index])
+
+    def is_readable(width: int) -> bool:
+        if width >= min(_ENOUGH_BESIDE_NOTE, cell_width(name)):
+            return True
+        return width >= _MIN_WIDTH_BESIDE_NOTE and _words(names.shorten(name, width, columns[0])) <= _words(
+            name
+        )
+
+    return next((note for note in noted.notes if is_readable(columns[0].width - text_width(note.text))), None)
+
+
+def _words(runs: Line) -> set[str]:
+    return set(_WORD.findall(plain(runs)))
 
 
 def fitted_runs(cell: SizedCell) -> Line:

@@ -141,7 +141,7 @@ def test_start_in_an_omitted_past_is_not_dated_at_the_opening() -> None:
     logs.configs["t"] = {"cleanup.policy": "compact"}
     seen = opened(logs, {"t": [10] * 140})
     ages = {change_mark(rates.changes["t"], rates.at, 12).text.split()[-1] for rates in seen if rates.changes}
-    assert ages == {"?m", "≥1m", "≥2m"}
+    assert ages == {"start", "≥1m", "≥2m"}
 
 
 def test_partition_has_a_gap_while_its_topic_was_not_visible() -> None:

@@ -10,9 +10,9 @@ import pytest
 from ktui.adapters.rates.change_rule import TrafficChange
 from ktui.adapters.rates.past.model import PastTraffic
 from ktui.adapters.rates.snapshot import RatesSnapshot
-from ktui.tui.text.traffic_changes import SHORT_MARK_WIDTH, TINY_MARK_WIDTH, change_mark
+from ktui.tui.text.traffic_changes import MARK_WIDTH, SHORT_MARK_WIDTH, TINY_MARK_WIDTH, change_mark
 from tests.adapters.rates.arrivals import watch
-from tests.tui.builders import NOW, kraft, topic
+from tests.tui.builders import NOW, kraft, topic, without_broker_2
 from tests.tui.harness import console
 
 LEVELS = {"refunds": (12, 0), "scans": (60, 20), "checkins": (8, 24)} | {
@@ -79,6 +79,28 @@ async def test_mark_beside_long_names_keeps_the_whole_sparkline_and_the_size() -
         first, second = (ui.line_with(name) for name in ("scans", "orders"))
         assert first.count("▅") == second.count("▅") >= 8
         assert first.index("▅") == second.index("▅")
+
+
+@pytest.mark.parametrize("brokers", [(1, 2), (1, 2, 3)])
+async def test_mark_gives_way_to_a_long_name_in_an_outage(brokers: tuple[int, ...]) -> None:
+    names = [
+        f"{stage}.commerce.orders.order-{event}.v{version}"
+        for stage in ("prod", "staging")
+        for event in ("created", "cancelled")
+        for version in (1, 2)
+    ]
+    *_, rates = watch({names[0]: [20] * 120}, NOW - 120)
+    snapshot = without_broker_2(kraft([topic(name, 12, brokers=brokers) for name in names]))
+    async with console(snapshot, size=(80, 24), first_screen="topics") as ui:
+        await ui.move(rates.with_changes({names[0]: TrafficChange("new", NOW - 660, 0, 20, True)}), 0)
+        await ui.until(lambda: " start" in ui.text)
+        assert re.search(r"prod.*created\.v1 .*start.* ▅", ui.line_with(" start"))
+        assert " min ISR " in ui.line_with(" start")
+
+
+@pytest.mark.parametrize("width", [MARK_WIDTH, SHORT_MARK_WIDTH, TINY_MARK_WIDTH])
+def test_mark_omits_an_unknown_age(width: int) -> None:
+    assert change_mark(TrafficChange("new", NOW - 20, 0, 9, True), NOW, width).text in (" started", " start")
 
 
 async def test_mark_moves_beside_a_short_name_that_a_filter_leaves() -> None:

@@ -9,7 +9,7 @@ from typing import Final, NamedTuple, Protocol
 from weakref import WeakKeyDictionary
 
 from ktui.adapters.cluster.model import ClusterSnapshot
-from ktui.adapters.cluster.partition_states import are_all_ok
+from ktui.adapters.cluster.partition_states import State, TopicSummary, are_all_ok
 from ktui.adapters.cluster.problems.spare_replicas import has_no_spare_replica, topics_without_spare_replica
 from ktui.adapters.cluster.problems.stalls import Stalls
 from ktui.adapters.cluster.stale_sizes import brokers_with_stale_sizes, has_stale_size
@@ -31,11 +31,11 @@ from ktui.tui.lists.selection import TopicSelector
 from ktui.tui.lists.slices import run_steps_sync
 from ktui.tui.lists.topic_order import OrderedTopics, SortKey, health_sort_key, sort_topics
 from ktui.tui.text.formats import UNKNOWN, duration_ms, number, size
-from ktui.tui.text.partition_states import topic_state_text
+from ktui.tui.text.partition_states import summary_text, topic_state_text
 from ktui.tui.text.read_failures import missing_value_text
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.stale_figures import marked_if_stale
-from ktui.tui.text.traffic_changes import SHORT_MARK_WIDTH, change_mark, mark_width_within
+from ktui.tui.text.traffic_changes import SHORT_MARK_WIDTH, ageless_mark, change_mark, mark_width_within
 from ktui.tui.views.brokers.rows import LOG_DIRECTORIES
 from ktui.tui.views.last_write_times import NO_LAST_WRITES, LastWrites
 from ktui.tui.views.topic.deletion_status import BEING_DELETED, describe_deletion
@@ -51,6 +51,7 @@ SINGLE_REPLICA_LABEL: Final = "RF 1"
 LAST_WRITE_COLUMN: Final = "written"
 """The key of the last write column. Last writes are requested for all visible rows only while it is shown."""
 _NO_SPARE: Final = "no spare"
+_MAX_HEALTH_WIDTH: Final = len("1 under-replicated")
 _NO_SPARE_LABELS: Final[WeakKeyDictionary[TopicChunk, bool]] = WeakKeyDictionary()
 _OK: Final = TextRun("ok", Tone.MUTED)
 _URGENCY_STEP: Final = 1 << 60
@@ -61,7 +62,7 @@ class TopicColumnWidths(NamedTuple):
     """The widths that the name, health and size columns need for their contents."""
 
     name: int = 60
-    health: int = 18
+    health: int = _MAX_HEALTH_WIDTH
     size: int = 8
 
     @staticmethod
@@ -71,9 +72,30 @@ class TopicColumnWidths(NamedTuple):
         has_label = len(snapshot.brokers) > 1 and any(map(_has_no_spare_label, chunks))
         return TopicColumnWidths(
             max([8, *(chunk.longest_name for chunk in chunks)]),
-            len(_NO_SPARE if has_label else "HEALTH") if are_all_ok(snapshot) else 18,
+            len(_NO_SPARE if has_label else "HEALTH") if are_all_ok(snapshot) else _unhealthy_width(snapshot),
             max(6, len(missing_value_text(snapshot, LOG_DIRECTORIES))),
         )
+
+
+def _unhealthy_width(snapshot: ClusterSnapshot) -> int:
+    """Return the width that holds any topic's state. It follows from the cluster's counts, so no topic is read."""
+    if Stalls.from_snapshot(snapshot):
+        return _MAX_HEALTH_WIDTH
+    health = snapshot.topics.health
+    counts = {
+        State.OFFLINE: health.offline,
+        State.UNDER_MIN_ISR: health.under_min_isr,
+        State.AT_MIN_ISR: health.at_min_isr,
+        State.UNDER_REPLICATED: max(
+            0, health.troubled - health.offline - health.under_min_isr - health.at_min_isr
+        ),
+        State.NOT_LOADED: health.not_loaded,
+        State.ISR_UNKNOWN: health.without_replicas,
+        State.REASSIGNING: health.moving,
+        State.DELETING: len(snapshot.topics.deleting),
+    }
+    texts = [summary_text(TopicSummary(state, count)).text for state, count in counts.items() if count]
+    return min(_MAX_HEALTH_WIDTH, max(map(len, [_NO_SPARE, *texts])))
 
 
 def _has_no_spare_label(chunk: TopicChunk) -> bool:
@@ -93,12 +115,15 @@ def columns(
     spark_width: int, held: TopicColumnWidths = DEFAULT_WIDTHS, *, has_counters: bool = False
 ) -> tuple[ColumnSpec, ...]:
     """Return the columns of the topic table, each no wider than its contents need."""
+    is_health_wide = held.health > len(_NO_SPARE)
+    # What the states leave of their greatest width goes to the names, not to further columns.
+    saved = _MAX_HEALTH_WIDTH - held.health if is_health_wide else 0
     return (
         ColumnSpec("name", "NAME", held.name, min_width=min(MIN_NAME_WIDTH, held.name), holds_names=True),
-        ColumnSpec("partitions", "PART", 6, Align.RIGHT, min_width=4),
-        ColumnSpec("rf", "RF", 3, Align.RIGHT),
+        ColumnSpec("partitions", "PART", 6, Align.RIGHT, min_width=4, yields_to_names=is_health_wide),
+        ColumnSpec("rf", "RF", 3, Align.RIGHT, yields_to_names=is_health_wide),
         ColumnSpec("min", "MIN", 3, Align.RIGHT, rank=4, label="min isr"),
-        ColumnSpec("health", " HEALTH", held.health + 1),
+        ColumnSpec("health", " HEALTH", held.health + 1, leaves=saved),
         rates.message_rate_column(spark_width),
         rates.bytes_column(rank=3, is_estimated=not has_counters),
         ColumnSpec("size", "SIZE", held.size, Align.RIGHT, unit="bytes", yields_to_names=True),
@@ -250,17 +275,19 @@ def topic_row(topic: Topic, context: TopicRowContext) -> Row:
     )
     partitions, replication_factor, min_isr, retention_cell = _fixed_cells(topic)
     health = topic_state_text(topic, context.stalls)
-    warning = TextRun("")
     if context.mutes_risks and health.tone is Tone.WARN and not topic.is_deleting:
         health = muted(health)
     if context.has_more_brokers and has_no_spare_replica(topic):
         label = SINGLE_REPLICA_LABEL if topic.replication_factor == 1 else _NO_SPARE
-        warning = TextRun(" ▲", Tone.WARN) if context.has_single_replica_warning(topic.name) else warning
+        if context.has_single_replica_warning(topic.name):  # In front, so that the digits stay aligned.
+            replication_factor = TextRun(
+                f"▲{replication_factor.text}", Tone.WARN, value=topic.replication_factor
+            )
         health = TextRun(label) if health == _OK else health
     cells: dict[str, Cell] = {
         "name": line(TextRun(safe(topic.name), value=topic.name), *_name_suffixes(topic, context)),
         "partitions": partitions,
-        "rf": (replication_factor, warning),
+        "rf": replication_factor,
         "min": min_isr,
         # The space separates it from the previous column's number.
         "health": TextRun(f" {health.text}", health.tone),
@@ -292,8 +319,8 @@ def _rate_cell(topic: Topic, context: TopicRowContext) -> Cell:
     shrunk = replace(renderer, spark_width=renderer.spark_width - mark_width, mark_width=mark_width)
     if renderer.spark_width - SHORT_MARK_WIDTH >= rates.IN_TABLES.narrow:
         return shrunk.cell(topic.name)
-    mark = change_mark(change, renderer.rates.at, SHORT_MARK_WIDTH)
-    return NotedCell.of(as_line(shrunk.cell(topic.name)), as_line(renderer.cell(topic.name)), mark)
+    marks = (change_mark(change, renderer.rates.at, SHORT_MARK_WIDTH), ageless_mark(change))
+    return NotedCell.of(as_line(shrunk.cell(topic.name)), as_line(renderer.cell(topic.name)), marks)
 
 
 def _daily_growth_cell(per_day: float | None) -> TextRun:

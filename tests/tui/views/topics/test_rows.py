@@ -11,6 +11,7 @@ from ktui.tui.cells.rates import RateRenderer
 from ktui.tui.lists.ordering import have_same_names
 from ktui.tui.lists.slices import run_steps_sync
 from ktui.tui.lists.topic_order import sort_topics
+from ktui.tui.text.partition_states import topic_state_text
 from ktui.tui.views.topics import rows
 from ktui.widgets.tables.columns import lay_out
 from ktui.widgets.text.cells import ColumnSpec, plain
@@ -81,7 +82,7 @@ def test_rf_1_is_flagged_only_if_the_cluster_has_more_than_one_broker() -> None:
     alone = topic("audit", [partition(0, [1])])
     snapshot = kraft([alone, topic("orders")])
     context = rows.TopicRowContext.from_snapshot(snapshot, ProblemDetector().check(snapshot, now=NOW))
-    assert texts(alone, context)[2:5] == ["1 ▲", "2", " RF 1"]
+    assert texts(alone, context)[2:5] == ["▲1", "2", " RF 1"]
     assert texts(topic("orders"), context)[2:5] == ["3", "2", " ok"]
     single = replace(snapshot, brokers=snapshot.brokers[:1])
     context = rows.TopicRowContext.from_snapshot(single, ProblemDetector().check(single, now=NOW))
@@ -103,7 +104,9 @@ def test_topic_columns_are_no_wider_than_their_content() -> None:
         )
         assert rows.TopicColumnWidths.from_snapshot(fragile).health == len(label)
     assert rows.TopicColumnWidths.from_snapshot(long).name == 70
-    assert rows.TopicColumnWidths.from_snapshot(without_broker_2(small())).health == len("1 under-replicated")
+    outage = without_broker_2(small())
+    longest = max(len(topic_state_text(each, None).text) for each in outage.topics)
+    assert longest <= rows.TopicColumnWidths.from_snapshot(outage).health < len("1 under-replicated")
     placed = lay_out(rows.columns(24, rows.TopicColumnWidths.from_snapshot(calm)), 300)
     assert placed[-1].start == 120
     assert [column.gap for column in placed].count(2) == 2  # where a number would touch the next text
