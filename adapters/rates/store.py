@@ -68,8 +68,12 @@ class RateStore:
         """The topics without a slot that are known to be idle, with the monotonic time since which they have
         been idle.
         """
+        self._unconfirmed: dict[str, tuple[float, float]] = {}
+        """The idle topics that could not be checked, with the times when they became idle and then unknown."""
         self._finder = ChangeFinder()
         self._checked_at = 0.0
+        self._clock = 0.0
+        """The end of the last tick."""
         self._memory_bytes = memory_bytes
         self._tiers = tuple(tiers)
         self._limits = tier_limits(self._tiers, 1, memory_bytes)
@@ -120,6 +124,7 @@ class RateStore:
 
     def _push_frames(self, at: float, clock: float) -> Steps[None]:
         """Append the current frames to the histories of the totals and the topics."""
+        self._clock = clock
         full = [tier.count for tier in self.totals.slots.frames.tiers]
         yield from self.totals.slots.end(at, clock, full)
         yield from self._application_totals.slots.end(at, clock, full)
@@ -151,6 +156,13 @@ class RateStore:
         track.missed, track.has_value, track.covers_from = 0, True, tick.clock
         if rate or track.idle_since is None:
             track.idle_since = None if rate else tick.clock
+        if track.gap_from is not None and not track.has_offline_partition:
+            if not rate:
+                idle_since = (
+                    track.unchanged_since + tick.seconds
+                )  # The tick of the last change keeps its rate.
+                self._close_gap(name, idle_since, max(track.gap_from, idle_since), tick.clock)
+            track.gap_from = None
         if name not in self.topics:
             if not rate:
                 self._quiet.put(name, tick.clock - seconds)
@@ -159,6 +171,13 @@ class RateStore:
         if before is not None and seconds > BACKFILL_TICKS * tick.seconds:
             self.topics.fill(name, before, tick.clock, rate)
         self._write_rate(track, rate)
+
+    def _close_gap(self, name: str, idle_since: float, gap_from: float, until: float) -> None:
+        """Record zeros for a gap in the samples, across which the topic's end offsets did not change."""
+        if name in self.topics:
+            self.topics.fill(name, gap_from, until, 0.0)
+        else:
+            self._quiet.replace(name, min(idle_since, self._quiet.get(name) or idle_since))
 
     def _start_series(self, name: str, until: float) -> None:
         """Allocate a slot for a topic's first traffic, and backfill zeros for the time it was known to be idle."""
@@ -171,6 +190,7 @@ class RateStore:
         """Record an incomplete sample. After repeated misses, the displayed rate is a lower bound or unknown."""
         measured = track.measured_rate(since)
         track.missed += 1
+        track.gap_from = tick.began if track.gap_from is None else track.gap_from
         track.idle_since = None
         if measured > 0 and track.name not in self.topics:
             self._start_series(track.name, tick.began)
@@ -196,6 +216,7 @@ class RateStore:
 
     def mark_idle(self, track: TopicRateTracker) -> None:
         """Mark a topic as idle, and therefore no longer sampled every tick."""
+        self._unconfirmed.pop(track.name, None)
         self._quiet.drop(track.name)
         is_known = track.has_value and not track.missed
         if track.name in self.topics:
@@ -206,16 +227,22 @@ class RateStore:
     def mark_active(self, name: str) -> None:
         """Mark a topic as sampled every tick, so that a missing sample is a gap instead of zero."""
         self.topics.set_default(name, NO_VALUE)
+        self._unconfirmed.pop(name, None)
 
     def mark_unknown(self, names: Iterable[str]) -> None:
         """Mark the rates of idle topics as unknown, because they could not be checked."""
         for name in names:
-            self._quiet.drop(name)
+            idle_since = self._quiet.drop(name)
+            self._unconfirmed.setdefault(
+                name, (self._clock if idle_since is None else idle_since, self._clock)
+            )
             self.topics.set_default(name, NO_VALUE)
 
     def confirm_idle(self, names: Iterable[str], since: float) -> None:
         """Record that these topics have had no traffic since the monotonic time `since`."""
         for name in names:
+            if (gap := self._unconfirmed.pop(name, None)) and since <= gap[1]:
+                self._close_gap(name, *gap, self._clock)
             if name in self.topics:
                 self.topics.set_default(name, 0.0)
             else:
@@ -226,12 +253,13 @@ class RateStore:
         for name in names:
             self.topics.release(name)
             self._quiet.drop(name)
+            self._unconfirmed.pop(name, None)
             self.sizes.forget(name)
         self._finder.forget(names)
 
     def names(self) -> set[str]:
         """Return the names of all topics that have a series or are known to be idle."""
-        return {*self.topics.keys, *self._quiet.snapshot()}
+        return {*self.topics.keys, *self._quiet.snapshot(), *self._unconfirmed}
 
     @property
     def truncation_reason(self) -> str | None:

@@ -34,6 +34,7 @@ class TopicRateTracker:
         "_offsets",
         "cost_bytes",
         "covers_from",
+        "gap_from",
         "groups",
         "has_value",
         "id",
@@ -45,6 +46,7 @@ class TopicRateTracker:
         "shown",
         "stamps",
         "table",
+        "unchanged_since",
     )  # fmt: skip
 
     def __init__(self, topic: Topic) -> None:
@@ -64,6 +66,10 @@ class TopicRateTracker:
         """The approximate network cost of one sample, for request and response together."""
         self.moved_at = NEVER
         """The time of the last sample in which any end offset increased."""
+        self.unchanged_since = NEVER
+        """The time of the last sample in which any end offset was new or different, also across failed samples."""
+        self.gap_from: float | None = None
+        """The start of the first missed tick that no complete sample has followed yet."""
         self.shown = SmoothedRate()
         self.idle_since: float | None = None
         """The monotonic time of the first sample without traffic, or None if the topic is active or unmeasured."""
@@ -149,19 +155,21 @@ class TopicRateTracker:
     def record_offsets(self, indexes: Sequence[int], offsets: Sequence[int], at: float) -> None:
         """Record end offsets sampled at time `at`, and compute the partitions' rates.
 
-        A decreased offset makes the rate unknown, because the log was truncated or replaced.
+        A decreased offset makes the rate unknown, because the log was truncated or replaced. An unchanged
+        offset means zero, even after failed samples.
         """
         known, rates, stamps = self._offsets, self.rates, self.stamps
         for index, offset in zip(indexes, offsets, strict=True):
             before = known[index]
-            if before == offset:
+            if before == offset or (before < UNKNOWN and UNKNOWN - 1 - before == offset):
                 rates[index] = 0.0
             elif before < 0 or offset < before:
                 rates[index] = nan
+                self.unchanged_since = at
             else:
                 elapsed = at - stamps[index]
                 rates[index] = (offset - before) / elapsed if elapsed > 0 else nan
-                self.moved_at = at
+                self.moved_at = self.unchanged_since = at
             known[index] = offset
             stamps[index] = at
 
@@ -191,6 +199,7 @@ class TopicRateTracker:
         """Set an earlier sample of a partition, against which the next sample is measured."""
         self._offsets[index] = offset
         self.stamps[index] = at
+        self.unchanged_since = max(self.unchanged_since, at)
 
     def fail(self, indexes: Sequence[int]) -> None:
         """Mark these partitions as not sampled. Records written in the meantime count towards no rate."""

@@ -102,6 +102,8 @@ class IdleTopics:
 
     def __init__(self) -> None:
         self._known: dict[str, array[int]] = {}
+        self._before_failure: dict[str, array[int]] = {}
+        """The last complete sample of each topic whose later samples failed."""
 
     def classify(self, look: OffsetSample, verdict: list[IdleCheckResult]) -> Steps[None]:
         """Classify each sampled topic as active, idle or unknown by comparing it with its previous sample.
@@ -113,6 +115,10 @@ class IdleTopics:
             previous, self._known[name] = self._known.get(name), current
             if NOT_REPORTED in current[1:]:
                 unsure.append(name)
+                if previous is not None and NOT_REPORTED not in previous[1:]:
+                    self._before_failure[name] = previous
+            elif (earlier := self._before_failure.pop(name, None)) and earlier[1:] == current[1:]:
+                still.append((name, earlier[0] / _MICRO))
             elif previous is None or len(previous) != len(current) or NOT_REPORTED in previous[1:]:
                 pass
             elif previous[1:] == current[1:]:
@@ -134,10 +140,10 @@ class IdleTopics:
         """Record that these topics' offsets were unchanged at `at`, and return the time of each one's previous
         sample.
 
-        Returns None if any of the topics has no previous sample.
+        Returns None if any of the topics has no previous sample, or if that sample failed.
         """
         known = {name: self._known[name] for name in names if name in self._known}
-        if len(known) < len(names):
+        if len(known) < len(names) or not self._before_failure.keys().isdisjoint(known):
             return None
         still = [(name, stored[0] / _MICRO) for name, stored in known.items()]
         for stored in known.values():
@@ -148,6 +154,7 @@ class IdleTopics:
         """Discard the stored offsets of these topics."""
         for name in names:
             self._known.pop(name, None)
+            self._before_failure.pop(name, None)
 
     @property
     def names(self) -> Set[str]:

@@ -149,8 +149,39 @@ def test_rate_store_distinguishes_an_idle_topic_from_a_topic_with_an_unknown_rat
     assert cluster.tick({}).per_s("t") == 0
     cluster.store.mark_unknown(["t"])
     assert cluster.tick({}).per_s("t") is None
-    cluster.store.confirm_idle(["t"], CLOCK)
+    cluster.store.confirm_idle(["t"], cluster.clock)
     assert cluster.tick({}).spark("t", 3) == (0, None, 0)
+
+
+@pytest.mark.parametrize("first", [20, 0], ids=["never active", "active before"])
+@pytest.mark.parametrize(("after", "gap"), [(20, 0), (21, None), (19, None)])
+def test_failed_samples_count_as_zero_only_if_offsets_are_unchanged(
+    first: int, after: int, gap: int | None
+) -> None:
+    cluster = Cluster(topic())
+    cluster.ticks("t", first, 20, 20, 20)
+    for _ in range(5):
+        view = cluster.tick({}, failed={"t": [0]})
+    assert view.spark("t", 1) == (None,)
+    view = cluster.ticks("t", after, after, after)
+    assert view.spark("t", 8)[:6] == (gap,) * 6
+    assert view.spark("t", 2) == (0, 0)
+    if gap == 0:
+        assert view.spark("t", 11)[:3] == (20 - first, 0, 0)
+
+
+@pytest.mark.parametrize("first", [20, 0], ids=["never active", "active before"])
+def test_idle_topic_keeps_its_zeros_if_a_sample_from_before_a_failure_confirms_them(first: int) -> None:
+    cluster = Cluster(topic())
+    cluster.ticks("t", first, 20, 20, 20)
+    cluster.store.mark_idle(cluster.tracks.pop("t"))
+    cluster.tick({})
+    sampled_at = cluster.clock - 0.5
+    for _ in range(3):
+        cluster.store.mark_unknown(["t"])
+        cluster.tick({})
+    cluster.store.confirm_idle(["t"], sampled_at)
+    assert cluster.tick({}).spark("t", 5) == (0,) * 5
 
 
 def test_new_records_on_an_idle_topic_are_averaged_over_the_time_since_its_last_sample() -> None:

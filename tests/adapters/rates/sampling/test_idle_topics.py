@@ -65,6 +65,15 @@ def test_topics_are_classified_as_idle_active_or_unknown_from_two_offset_samples
     assert moved.track.moved_at == 110.0
 
 
+def test_topic_was_idle_throughout_failed_samples_if_its_offsets_are_unchanged() -> None:
+    quiet = IdleTopics()
+    classify_sample(quiet, {"t": [5, 6]}, 100.0)
+    for at in (110.0, 120.0):
+        assert classify_sample(quiet, {"t": [5, None]}, at).unsure == ["t"]
+    assert quiet.confirm(["t"], 130.0) is None
+    assert classify_sample(quiet, {"t": [5, 6]}, 130.0).still == [("t", 100.0)]
+
+
 def test_idle_topic_detection_starts_over_after_a_failed_offset_sample() -> None:
     quiet = IdleTopics()
     classify_sample(quiet, {"t": [5, 6]}, 100.0)
