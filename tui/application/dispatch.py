@@ -465,7 +465,8 @@ class CommandDispatcher:
         self._host.state.feed.retry_now()
         self._host.state.refresh()
         self._host.pages.view.run_command("refresh")
-        self._host.remark("Refreshing.")
+        backfill = self._host.state.past_traffic.refresh(self._host.state.clock_ms())
+        self._host.remark(f"Refreshing. {backfill}" if backfill else "Refreshing.")
 
     def _read_configs(self) -> None:
         """Read the topic configs once, through a broker if ZooKeeper is out of reach."""

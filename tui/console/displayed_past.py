@@ -50,8 +50,10 @@ def joined(results: Sequence[PastTraffic], skipped: Collection[str], now_ms: int
     periods: dict[RateKey, Sequence[Period]] = {}
     missing = set(skipped)
     for result in results:
-        series.update(result.series)
-        periods.update(result.periods)
+        # A retry that fails must not replace what an earlier query could draw.
+        better = [key for key in result.series if result.periods.get(key) or not periods.get(key)]
+        series.update({key: result.series[key] for key in better})
+        periods.update({key: result.periods[key] for key in better if key in result.periods})
         missing.update(result.missing if result.progress == 1 else ())
     return PastTraffic(
         series,

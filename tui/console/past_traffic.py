@@ -7,6 +7,7 @@ from collections.abc import Callable, Collection
 from concurrent.futures import Future
 from contextlib import nullcontext
 from dataclasses import replace
+from math import ceil
 from typing import TYPE_CHECKING, Final
 
 from ktui.adapters.client.connections.gate.activity import automatic
@@ -17,6 +18,7 @@ from ktui.adapters.live.state_publisher import ClusterState
 from ktui.adapters.rates.keys import CLUSTER
 from ktui.adapters.rates.past.model import BACKFILL_MS, PastTraffic
 from ktui.adapters.rates.snapshot import EMPTY_RATES, RatesSnapshot
+from ktui.tui.console.backfill_renewals import BackfillRenewals
 from ktui.tui.console.displayed_past import QueryResult, joined
 from ktui.tui.console.feed import FeedPort
 from ktui.tui.console.traffic_changes import DisplayedChanges
@@ -37,6 +39,10 @@ MAX_BACKFILLED_PARTITIONS: Final = 1_500
 """The size up to which a cluster is read whole, if few of its partitions are active."""
 _REST_MS: Final = 700
 """How long the same topics must be visible before their past is read, so that scrolling costs nothing."""
+_DISCOVERY_MS: Final = 10_000
+"""The longest that a list waits for the rates of all topics, which decide its rows."""
+_ACTIVE_S: Final = 30
+"""A topic counts as receiving records if the live samples show some within this time."""
 _RESERVED_FOR_PAGES: Final = 0.1
 """The share of the budget that lists leave for single topics, which the user opens or searches for."""
 
@@ -63,7 +69,11 @@ class PastTrafficSource:
         """The visible topics, once the view has come to rest."""
         self._read: frozenset[str] = frozenset()
         self._retried: frozenset[str] = frozenset()
-        """The topics that were given a second query after an error. They get no third."""
+        """The topics that were given a second query after an error. They get no third from the same budget."""
+        self._cut_short: frozenset[str] = frozenset()
+        """The topics that an error or the budget left incomplete, and that a new budget may therefore complete."""
+        self._renewals = BackfillRenewals()
+        self._is_whole_read_due = False
         self._missing: frozenset[str] = frozenset()
         """The topics that a query did not read well enough to draw, or that were visible when none could run."""
         self._reasons: dict[str, str | None] = {}
@@ -98,11 +108,11 @@ class PastTrafficSource:
                 snapshot.cluster_id,
                 snapshot.topics,
             )
-            if snapshot.topics.partition_count <= MAX_BACKFILLED_PARTITIONS:
-                self._read_all(now_ms)
+            self._read_all(now_ms)
         if self._opened_ms is None:
             return
         if now_ms < self._opened_ms + BACKFILL_MS:
+            self._renew_if_due(now_ms)
             self._read_visible_topics(now_ms)
         else:  # The live samples now fill the sparklines.
             self._backfills, self._first_topics = False, TopicMap()
@@ -113,6 +123,18 @@ class PastTrafficSource:
             self._visible_since_ms, self._wanted = now_ms, ()
         self._visible = tuple(topics)
         self.backfill_if_due(self._state, now_ms)
+
+    def refresh(self, now_ms: int) -> str | None:
+        """Request a new budget if a visible topic's past was cut short, and return what to tell the user."""
+        if not (self._backfills and self._lacks_visible_past()):
+            return None
+        self._renewals.is_requested = True
+        if self._has_broker_problem():
+            return "Past traffic is read once no broker is down or slow."
+        if wait_ms := self._renewals.wait_ms(now_ms):
+            return f"Past traffic is read again in {ceil(wait_ms / 1000)} s."
+        self.backfill_if_due(self._state, now_ms)
+        return "Reading the past traffic of the visible topics."
 
     def stop(self) -> None:
         """Cancel the backfill if it is still running."""
@@ -154,33 +176,90 @@ class PastTrafficSource:
         from ktui.adapters.rates.past.history import TrafficHistory
 
         self._history = self._history or TrafficHistory(cluster.pool, is_diagnosed_slow=self._is_slow)
-        active = {topic.name for topic in query.topics if live.per_s(topic.name)}
+        # The smoothed rate of a slow topic outlasts its last record, which would pass for an old timestamp.
+        active = {
+            topic.name
+            for topic in query.topics
+            if live.per_s(topic.name) and any(live.spark(topic.name, _ACTIVE_S))
+        }
         with automatic() if query.is_automatic else nullcontext():
             return await self._history.read(replace(query, active_topics=active), report)
 
     def _read_all(self, now_ms: int) -> None:
-        """Try to read the whole cluster. The query gives up early if too many partitions are active."""
+        """Try to read the whole of a small cluster. The query gives up early if too many partitions are active."""
         from ktui.adapters.rates.past.backfill import backfill_query
 
-        snapshot = self._state.snapshot
-        self._request = self.read(lambda: backfill_query(snapshot, now_ms), self._state.rates, self._store)
-        self._request.add_done_callback(_log_unexpected_error)
+        snapshot, live = self._state.snapshot, self._state.rates
+        self._is_whole_read_due = False
+        if snapshot.topics.partition_count <= MAX_BACKFILLED_PARTITIONS:
+            at_ms = self._unused_end_ms(now_ms)
+            per_s = live.with_lower_bounds.per_s
+            self._request = self.read(lambda: backfill_query(snapshot, at_ms, per_s), live, self._store)
+            self._request.add_done_callback(_log_unexpected_error)
+
+    def _unused_end_ms(self, at_ms: int) -> int:
+        """Return when a new query ends. Results are stored by their end, so two must not share a millisecond."""
+        return max(at_ms, max(self._results, default=0) + 1)
+
+    @property
+    def _is_reading(self) -> bool:
+        return self._request is not None and not self._request.done()
+
+    def _renew_if_due(self, now_ms: int) -> None:
+        """Renew the budget if it is time, so that what was cut short is read again."""
+        history, renewals = self._history, self._renewals
+        is_slow = any(
+            self._is_slow(broker.id) or broker.silent_since for broker in self._state.snapshot.brokers
+        )
+        was_slow = is_slow or (history is not None and history.was_strained)
+        renewals.observe(now_ms, is_disturbed=is_slow or self._is_reading, was_slow=was_slow)
+        if self._is_reading or not renewals.is_due(now_ms) or self._has_broker_problem():
+            return
+        self._is_whole_read_due = not renewals.is_requested and self._lacks_totals()
+        if not (self._is_whole_read_due or self._lacks_visible_past()):
+            renewals.is_requested = False
+            return
+        renewals.note_renewal(now_ms)
+        self._read, self._retried = self._read - self._cut_short, frozenset()
+        if history is not None:
+            history.renew_budget()  # No automatic query is running, so the feed's thread does not use the budget.
+
+    def _lacks_totals(self) -> bool:
+        """Return whether reading the whole of a small cluster was cut short."""
+        is_small = self._state.snapshot.topics.partition_count <= MAX_BACKFILLED_PARTITIONS
+        return is_small and bool(self._cut_short) and not (self._past and CLUSTER in self._past.series)
+
+    def _lacks_visible_past(self) -> bool:
+        topics = map(self._state.snapshot.topics.get, self._cut_short.intersection(self._visible))
+        return any(
+            topic and not (topic.settings.is_compacted or topic.settings.is_tiered) for topic in topics
+        )
+
+    def _is_discovering(self, now_ms: int) -> bool:
+        """Return whether a list may still be missing the busiest topics, because some rates are not known yet."""
+        is_early = now_ms < (self._opened_ms or 0) + _DISCOVERY_MS
+        return is_early and len(self._visible) > 1 and self._state.rates.per_s(CLUSTER) is None
 
     def _read_visible_topics(self, now_ms: int) -> None:
+        if self._is_discovering(now_ms):
+            self._visible_since_ms = now_ms
         if now_ms < self._visible_since_ms + _REST_MS:
             return
         self._wanted = self._visible
-        if (self._request is not None and not self._request.done()) or not self._unread_topics():
+        if self._is_reading:
             return
-        if not self._next_topics():
-            skipped = [topic.name for topic in self._unread_topics()]
-            is_unhealthy = any(map(self._has_problem, self._state.snapshot.brokers))
-            reason = "a broker is down or slow" if is_unhealthy else OVER_BUDGET
-            self._missing, self._reasons = (
-                self._missing.union(skipped),
-                self._reasons | dict.fromkeys(skipped, reason),
-            )
-            return
+        if (unread := self._unread_topics()) and self._next_topics():
+            self._read_topics(now_ms)
+        elif self._is_whole_read_due and not self._has_broker_problem():
+            self._read_all(now_ms)
+        elif skipped := [topic.name for topic in unread]:
+            reason = "a broker is down or slow" if self._has_broker_problem() else OVER_BUDGET
+            self._missing = self._missing.union(skipped)
+            self._cut_short = self._cut_short.union(skipped)
+            self._reasons = self._reasons | dict.fromkeys(skipped, reason)
+
+    def _read_topics(self, now_ms: int) -> None:
+        """Read the wanted topics, a few at a time, for as long as the budget lasts."""
         began = time.monotonic()
 
         async def run(cluster: LiveCluster) -> PastTraffic:
@@ -188,9 +267,7 @@ class PastTrafficSource:
 
             result = PastTraffic()
             while topics := self._next_topics():
-                at_ms = now_ms + round(1000 * (time.monotonic() - began))
-                # Results are stored by their end, so two queries must not end in the same millisecond.
-                at_ms = max(at_ms, max(self._results, default=0) + 1)
+                at_ms = self._unused_end_ms(now_ms + round(1000 * (time.monotonic() - began)))
                 self._read = self._read.union(topic.name for topic in topics)
                 result = await self._run(cluster, topics_query(topics, at_ms), self._state.rates)
                 self._store(result)
@@ -206,10 +283,11 @@ class PastTrafficSource:
         from ktui.adapters.rates.past.topic_backfill import next_topics
 
         snapshot, live = self._state.snapshot, self._state.rates.with_lower_bounds
-        if snapshot.cluster_id != self._cluster_id or any(map(self._has_problem, snapshot.brokers)):
+        if snapshot.cluster_id != self._cluster_id or self._has_broker_problem():
             return []
         lookups = self._affordable_lookups(0.0 if len(self._wanted) == 1 else _RESERVED_FOR_PAGES)
-        return next_topics(self._unread_topics(), live.per_s, lookups)
+        is_half_spent = not self._affordable_lookups(0.5)
+        return next_topics(self._unread_topics(), live.per_s, lookups, is_half_spent=is_half_spent)
 
     def _unread_topics(self) -> list[Topic]:
         """Return the wanted topics that have not been read. Those created since the console opened have no past."""
@@ -222,6 +300,9 @@ class PastTrafficSource:
         from ktui.adapters.rates.past.history import AUTOMATIC_LOOKUPS
 
         return AUTOMATIC_LOOKUPS if self._history is None else self._history.affordable_lookups(reserve)
+
+    def _has_broker_problem(self) -> bool:
+        return any(map(self._has_problem, self._state.snapshot.brokers))
 
     def _has_problem(self, broker: Broker) -> bool:
         if broker.state is not BrokerState.UP or broker.silent_since is not None:
@@ -238,7 +319,12 @@ class PastTrafficSource:
         if past.progress == 1:
             missing = trusted.missing if trusted else frozenset()
             reasons = {key: why_untrusted(one) for key, one in past.series.items() if is_topic(key)}
+            cut = {key for key, reason in reasons.items() if reason == OVER_BUDGET or past.series[key].errors}
+            if len(reasons) < len(past.series):  # A failed retry of the whole cluster leaves what was read.
+                cut -= (kept := self._read - self._cut_short)
+                reasons = {key: reason for key, reason in reasons.items() if key not in kept}
             self._reasons = self._reasons | reasons
+            self._cut_short = self._cut_short.difference(reasons) | cut
             done = set(filter(is_topic, past.series)) - missing
             self._read, self._missing = self._read | done, (self._missing | missing) - done
         results = {end_ms: result for end_ms, result in self._results.items() if end_ms != past.end_ms}

@@ -7,7 +7,8 @@ import time
 from collections import defaultdict
 from collections.abc import Callable, Collection, Mapping, Sequence
 from contextlib import suppress
-from dataclasses import field
+from dataclasses import field, replace
+from itertools import dropwhile
 from typing import Final
 
 from ktui.adapters.client.client import KafkaClient
@@ -24,14 +25,14 @@ from ktui.adapters.common.steps import Steps, coalesce_steps, run_steps
 from ktui.adapters.rates.keys import RateKey
 from ktui.adapters.rates.past.counting import PartitionSearch, StepCounts, build_series, count_partition
 from ktui.adapters.rates.past.leader_search import LeaderSearch
-from ktui.adapters.rates.past.model import Doubt, PastTraffic
+from ktui.adapters.rates.past.model import Doubt, PastTraffic, TrafficSeries
 from ktui.adapters.rates.past.pacing import PacedBroker
 from ktui.adapters.rates.past.time_index import TimeIndex
 from ktui.adapters.rates.smoothing import WINDOW_S
 from ktui.frozen import frozen
 
 AUTOMATIC_LOOKUPS: Final = 5_000
-"""The most lookups that all automatic queries of a console make together."""
+"""The most lookups that all automatic queries of a console make together, until its budget is renewed."""
 _MAX_CACHED_LOOKUPS: Final = 1_000_000
 _REPORT_INTERVAL_S: Final = 0.25
 _REPORT_REST: Final = 10
@@ -62,6 +63,10 @@ class TrafficQuery:
     """Whether an automatic query gives up if the budget allows only steps that are too long to draw."""
     stops_when_drawable: bool = field(default=False, kw_only=True)
     """Whether an automatic query ends once its steps are fine enough to draw, and leaves the rest of the budget."""
+    first_topics: Collection[str] = field(default=(), kw_only=True)
+    """The topics that an automatic query makes drawable before the others, in case its budget runs out."""
+    starts_ms: Mapping[RateKey, int] = field(default_factory=dict, kw_only=True)
+    """The times before which some series have no steps."""
 
 
 class TrafficHistory:
@@ -91,6 +96,18 @@ class TrafficHistory:
         # A query's partitions are spread over the brokers, so the first to run out of time limits it.
         in_time = (len(brokers) * broker.affordable_lookups(reserve) for broker in brokers)
         return max(0, int(min([self._automatic_left - reserve * AUTOMATIC_LOOKUPS, *in_time])))
+
+    def renew_budget(self) -> None:
+        """Restore the budget of automatic queries, except for the brokers that are still slow."""
+        self._automatic_left = AUTOMATIC_LOOKUPS
+        for broker in self._brokers.values():
+            if not broker.is_slow:
+                broker.renew_budget()
+
+    @property
+    def was_strained(self) -> bool:
+        """Whether a broker has responded so slowly that the budget went less far than it usually does."""
+        return any(broker.was_strained for broker in tuple(self._brokers.values()))
 
     def is_slow(self, broker: int) -> bool:
         """Return whether an automatic query would skip a broker because of earlier responses."""
@@ -185,6 +202,7 @@ class TrafficHistory:
                             query.boundaries,
                             is_for_sparklines=query.is_for_sparklines,
                             stops_when_drawable=query.stops_when_drawable,
+                            first_topics=query.first_topics,
                         )
                     )
         finally:
@@ -239,5 +257,15 @@ def _summarize(query: TrafficQuery, searches: Searches, progress: float) -> Step
     series = {}
     for name, total in totals.items():
         series[name] = build_series(total, [searches[key] for key in query.series[name]], query.boundaries)
+        if name in query.starts_ms:
+            series[name] = _since(series[name], query.starts_ms[name])
         yield
     return PastTraffic(series, query.boundaries[-1], progress)
+
+
+def _since(series: TrafficSeries, start_ms: int) -> TrafficSeries:
+    """Return a series from the first time that was looked up at or after `start_ms`."""
+    steps = dropwhile(
+        lambda step: step.start_ms < start_ms or step.start_ms in series.interpolated_ms, series.steps
+    )
+    return replace(series, steps=tuple(steps))

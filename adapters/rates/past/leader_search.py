@@ -7,7 +7,7 @@ import time
 from collections import defaultdict
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from functools import partial
-from itertools import pairwise
+from itertools import pairwise, product
 from random import Random
 from typing import Final
 
@@ -87,7 +87,12 @@ class LeaderSearch:
         """The partitions that have not failed."""
 
     async def run(
-        self, boundaries: Sequence[int], *, is_for_sparklines: bool = False, stops_when_drawable: bool = False
+        self,
+        boundaries: Sequence[int],
+        *,
+        is_for_sparklines: bool = False,
+        stops_when_drawable: bool = False,
+        first_topics: Collection[str] = (),
     ) -> None:
         """Look up each boundary in the partitions where it does not follow from earlier lookups."""
         try:
@@ -97,7 +102,9 @@ class LeaderSearch:
             if is_for_sparklines and await self._has_too_many_active(lookup, boundaries[0]):
                 return
             is_spent = False
-            for at_ms, keys in self._rounds(boundaries, stops_when_drawable=stops_when_drawable):
+            for at_ms, keys in self._rounds(
+                boundaries, first_topics, stops_when_drawable=stops_when_drawable
+            ):
                 wanted = [key for key in keys if self._indexes[key].offset_at(at_ms) is None]
                 if self._allowance is not None:
                     free = [key for key in wanted if lookup.is_settled(key, at_ms)]
@@ -136,12 +143,12 @@ class LeaderSearch:
         return False
 
     def _rounds(
-        self, boundaries: Sequence[int], *, stops_when_drawable: bool
+        self, boundaries: Sequence[int], first_topics: Collection[str], *, stops_when_drawable: bool
     ) -> Iterator[tuple[int, list[TopicPartition]]]:
         """Yield each time with its partitions.
 
         On a budget, partitions get 8 steps first, and those of uneven topics then 16, which a mark needs.
-        The cheap partitions get both before the others get any.
+        The cheap partitions get both before the others get any. `first_topics` get their 8 steps before the rest.
         """
         times, indexes = search_order(boundaries), self._indexes
         if self._allowance is not None:
@@ -149,8 +156,9 @@ class LeaderSearch:
             many = LARGE_BATCHES_FROM_PER_S * (boundaries[-1] - times[0]) / 1000
             cheap = {key for key, own in indexes.items() if own.end - (own.offset_at(times[0]) or 0) <= many}
             for group in (cheap, indexes.keys() - cheap):
-                for at_ms in times[:COARSE_LOOKUPS]:
-                    yield at_ms, [key for key in indexes if key in group]
+                first = {key for key in group if key[0] in first_topics}
+                for part, at_ms in product((first, group - first), times[:COARSE_LOOKUPS]):
+                    yield at_ms, [key for key in indexes if key in part]
                 uneven = {
                     key[0] for key in group & indexes.keys() if _is_uneven(indexes[key], boundaries[::8])
                 }

@@ -23,6 +23,8 @@ _BACK_OFF_FROM_S: Final = 0.2
 """The response time, without the network's share, that suggests reads from disk or a busy broker."""
 _AUTOMATIC_BUDGET_S: Final = 0.5
 """The total response time that automatic lookups may cost a broker. It is small, because every console spends it."""
+_STRAINED_FROM_S: Final = _AUTOMATIC_BUDGET_S / 10
+_MIN_LOOKUP_S: Final = 1e-6
 _CALM_CPU_S: Final = 0.008
 """The CPU time in a tenth of a second up to which this process is not busy."""
 _MAX_PAUSE_S: Final = 5.0
@@ -45,9 +47,11 @@ class PacedBroker:
         self.id = broker
         self.batch_size = _FIRST_BATCH
         """The number of partitions that the next search by timestamp may have."""
-        self.lookup_s = 1e-6
+        self.lookup_s = _MIN_LOOKUP_S
         """The response time per partition of the last search by timestamp, without the network's share."""
         self.automatic_left_s = _AUTOMATIC_BUDGET_S
+        self.was_strained = False
+        """Whether a response has failed, or has taken a large part of the budget by itself."""
         self._automatic_lookups = 0
         self._may_be_busy, self._waits_left = True, 40
         self._pool = pool
@@ -69,6 +73,13 @@ class PacedBroker:
         """Take the time of the last search, which had this many automatic lookups, from the budget."""
         self.automatic_left_s -= self.lookup_s * lookups
         self._automatic_lookups += lookups
+
+    def renew_budget(self) -> None:
+        """Restore the budget, and forget the cost of earlier lookups, which a slow period may have inflated."""
+        self.automatic_left_s = _AUTOMATIC_BUDGET_S
+        self._automatic_lookups = 0
+        self.lookup_s = _MIN_LOOKUP_S
+        self.batch_size = min(self.batch_size, _FIRST_BATCH)
 
     def affordable_lookups(self, reserve: float) -> float:
         """Return how many automatic lookups of the mean cost so far fit into the budget, less a reserved share."""
@@ -111,13 +122,16 @@ class PacedBroker:
             await search_offsets(link, by_topic, at, search)
         except AdapterError as error:
             self.batch_size, self._slow_until = MIN_BATCH, time.monotonic() + _SLOW_FOR_S
+            self.was_strained = True
             return error
         elapsed_s = time.monotonic() - sent_at
+        busy_s = elapsed_s - (self._pool.round_trip_s(self.id) or 0.0)
+        self.was_strained |= busy_s >= _STRAINED_FROM_S
         if elapsed_s >= _SLOW_FROM_S:
             self._slow_until = time.monotonic() + _SLOW_FOR_S
         if not isinstance(at, OffsetSpec):
-            self._adapt(busy_s := elapsed_s - (self._pool.round_trip_s(self.id) or 0.0))
-            self.lookup_s = max(1e-6, busy_s / max(1, len(partitions)))
+            self._adapt(busy_s)
+            self.lookup_s = max(_MIN_LOOKUP_S, busy_s / max(1, len(partitions)))
         return search
 
     def _adapt(self, busy_s: float) -> None:

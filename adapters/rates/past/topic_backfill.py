@@ -1,4 +1,4 @@
-"""The backfill of a cluster that is too large to read whole: a few topics at a time, the visible ones first."""
+"""The backfill of a cluster that is too large to read whole: a few topics at a time, the busiest visible ones first."""
 
 from __future__ import annotations
 
@@ -24,19 +24,26 @@ def backfill_boundaries(now_ms: int) -> tuple[int, ...]:
     return step_boundaries(now_ms - now_ms % 60_000 - BACKFILL_MS, now_ms, _STEP_MS)
 
 
-def next_topics(wanted: Iterable[Topic], per_s: LiveRate, lookups: int) -> list[Topic]:
-    """Return the topics for one query: the first of `wanted` that the lookups are enough for.
+def next_topics(
+    wanted: Iterable[Topic], per_s: LiveRate, lookups: int, *, is_half_spent: bool = False
+) -> list[Topic]:
+    """Return the topics for one query: the busiest of `wanted` that the lookups are enough for.
 
-    Topics that may have large batches come last and alone, because one of them can use up a broker's time.
+    A topic that may have large batches is read alone, and can use up a broker's time. It therefore waits until
+    the others are read or half of the budget is spent.
     """
+
+    def rank(topic: Topic) -> tuple[bool, float]:
+        return is_costly(topic) and not is_half_spent, -(per_s(topic.name) or 0.0)
 
     def is_costly(topic: Topic) -> bool:
         return (per_s(topic.name) or 0.0) > LARGE_BATCHES_FROM_PER_S * topic.partition_count
 
     chosen: list[Topic] = []
     partitions = 0
-    for topic in sorted(wanted, key=is_costly):
-        if chosen and (is_costly(topic) or partitions + topic.partition_count > _PARTITIONS_PER_QUERY):
+    for topic in sorted(wanted, key=rank):
+        is_full = partitions + topic.partition_count > _PARTITIONS_PER_QUERY
+        if chosen and (is_full or is_costly(topic) or is_costly(chosen[0])):
             break
         is_drawable = not (topic.settings.is_compacted or topic.settings.is_tiered)
         if is_drawable and _MARGIN * COARSE_LOOKUPS * (partitions + topic.partition_count) <= lookups:

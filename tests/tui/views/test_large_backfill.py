@@ -7,6 +7,7 @@ from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 from dataclasses import replace
 from functools import cache
+from math import inf
 from types import SimpleNamespace
 from typing import Any, Final
 
@@ -15,16 +16,19 @@ import pytest
 from ktui.adapters.cluster.model import BrokerState
 from ktui.adapters.common.errors import ConnectionLostError
 from ktui.adapters.rates.change_rule import TrafficChange
-from ktui.adapters.rates.keys import CLUSTER
+from ktui.adapters.rates.keys import CLUSTER, RateKey
 from ktui.adapters.rates.past import pacing
+from ktui.adapters.rates.past.backfill import backfill_query
 from ktui.adapters.rates.past.history import AUTOMATIC_LOOKUPS, TrafficHistory
 from ktui.adapters.rates.past.leader_search import _SAMPLE_SIZE
+from ktui.adapters.rates.past.model import APPLICATIONS
 from ktui.adapters.rates.past.topic_backfill import next_topics, topics_query
 from ktui.adapters.rates.snapshot import RatesSnapshot
+from ktui.tui.console.trusted_past import trusted_past
 from tests.adapters.rates import samples
 from tests.adapters.rates.past.logs import FakeLogs
 from tests.support.virtual_time import run_virtual
-from tests.tui.builders import NOW, SETTINGS, broker, kraft, topic
+from tests.tui.builders import NOW, SETTINGS, broker, kraft, partition, topic
 from tests.tui.harness import Console, console
 
 NOW_MS: Final = round(1000 * NOW)
@@ -129,7 +133,7 @@ async def test_cluster_with_few_active_partitions_in_each_topic_is_read_whole() 
     logs.logs = {name: own[:3] + [[]] * (PARTITIONS - 3) for name, own in logs.logs.items()}
     async with opened(logs) as ui:
         await rest(ui)
-        assert ui.app.state.rates.past.periods.keys() >= {CLUSTER, 1, 2, 3, *NAMES}
+        assert ui.app.state.rates.past.periods.keys() >= {CLUSTER, *NAMES}
 
 
 @pytest.mark.parametrize("losses", [1, 2])
@@ -228,3 +232,124 @@ async def test_exclusions_also_apply_to_an_opened_topic(reason: str) -> None:
         await ui.press("enter")
         await rest(ui)
         assert not lookups(logs)
+
+
+def test_busiest_topics_are_read_first_and_a_costly_one_once_half_of_the_budget_is_spent() -> None:
+    topics = list(SNAPSHOT.topics)[:8]
+    per_s = {each.name: float(number) for number, each in enumerate(topics)} | {NAMES[3]: 1e6}
+    assert next_topics(topics, per_s.get, 1_000) == [topics[number] for number in (7, 6, 5, 4, 2)]
+    assert next_topics(topics, per_s.get, 1_000, is_half_spent=True) == [topics[3]]
+
+
+def test_busiest_topics_keep_their_past_if_reading_the_whole_cluster_runs_out_of_time(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    logs, snapshot = brokers(), kraft(list(SNAPSHOT.topics)[:20])
+    logs.lookup_s = dict.fromkeys(NAMES, 0.001)
+    query = backfill_query(snapshot, NOW_MS, lambda name: 1.0 + NAMES.index(name))
+    past = trusted_past(run_virtual(TrafficHistory(logs).read(query), monkeypatch))
+    assert past.missing == set(NAMES[:15])
+
+
+@pytest.mark.parametrize(
+    ("epoch", "up_s", "past_s"), [(5, 300, 300), (5, 5_000, 900), (5, None, 0), (0, None, 900)]
+)
+def test_broker_has_no_past_from_before_its_known_start(
+    epoch: int, up_s: int | None, past_s: int, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    snapshot = replace(
+        kraft([topic(NAMES[0], [partition(0, [1], epoch=epoch)])]),
+        brokers=(broker(1, registered_at=up_s and NOW - up_s),),
+    )
+    past = trusted_past(
+        run_virtual(TrafficHistory(brokers()).read(backfill_query(snapshot, NOW_MS)), monkeypatch)
+    )
+    for key, expected_s in ((1, past_s), ((APPLICATIONS, 1), past_s), (CLUSTER, 900)):
+        assert sum(end - start for start, end, _ in past.periods.get(key, ())) == expected_s
+
+
+async def test_list_is_not_read_until_the_rates_that_order_it_are_known() -> None:
+    cluster = samples.Cluster(*(samples.topic(name) for name in NAMES), epoch=NOW - 3)
+    for second in range(3):
+        cluster.tick({NAMES[0]: [second]})
+    logs = brokers()
+    async with console(
+        SNAPSHOT, cluster=SimpleNamespace(pool=logs), backfills=True, first_screen="topics"
+    ) as ui:
+        await ui.move(cluster.view, 0)
+        await ui.until(ui.app.state.past_traffic._request.done)
+        await ui.pass_time(3)
+        assert not read(logs)
+        await rest(ui)
+        await rest(ui)
+        assert NAMES[0] in read(logs)
+
+
+@asynccontextmanager
+async def opened_slowly(logs: FakeLogs) -> AsyncIterator[Console]:
+    """Open a console on one topic, whose brokers spend their whole budget on a few lookups."""
+    logs.lookup_s = {NAMES[0]: 0.04}
+    snapshot = kraft([topic(NAMES[0], PARTITIONS)])
+    async with console(
+        snapshot, cluster=SimpleNamespace(pool=logs), backfills=True, first_screen="topics"
+    ) as ui:
+        await ui.move(live(True), 0)
+        await rest(ui)
+        assert not has_past(ui)
+        yield ui
+
+
+def has_past(ui: Console, key: RateKey = NAMES[0]) -> bool:
+    return bool(ui.app.state.rates.past.periods.get(key))
+
+
+def spent_lookups(ui: Console) -> int:
+    return ui.app.state.past_traffic._history.lookups
+
+
+async def wait(ui: Console, logs: FakeLogs, seconds: int) -> None:
+    """Let time pass while the producers keep writing."""
+    log = logs.logs[NAMES[0]][0]
+    log += range(log[-1] + 5_000, ui.app.state.clock_ms() + 1000 * seconds, 5_000)
+    await ui.move(replace(live(True), revision=ui.app.state.rates.revision + 1), seconds)
+    await rest(ui)
+
+
+async def test_slow_start_is_retried_when_the_brokers_are_quick_again() -> None:
+    async with opened_slowly(logs := brokers()) as ui:
+        logs.lookup_s = {}
+        await wait(ui, logs, 30)
+        assert has_past(ui)
+        await rest(ui)
+        assert has_past(ui, CLUSTER)
+
+
+async def test_slow_start_is_retried_only_once() -> None:
+    async with opened_slowly(logs := brokers()) as ui:
+        logs.lookup_s = {NAMES[0]: 0.2}
+        spent = [spent_lookups(ui)]
+        for _ in range(2):
+            await wait(ui, logs, 65)
+            spent.append(spent_lookups(ui))
+        assert spent[0] < spent[1] == spent[2]
+
+
+async def test_refresh_renews_the_budget_at_most_once_a_minute_and_not_while_a_broker_is_slow() -> None:
+    async with opened_slowly(logs := brokers()) as ui:
+        paced, spent = ui.app.state.past_traffic._history._brokers[1], spent_lookups(ui)
+        logs.lookup_s = {NAMES[0]: 0.2}
+        paced._slow_until = inf
+        await ui.press("r")
+        assert "is read once no broker" in ui.text
+        await wait(ui, logs, 1)
+        assert spent_lookups(ui) == spent
+        paced._slow_until = 0
+        await wait(ui, logs, 1)
+        assert spent_lookups(ui) > spent
+        logs.lookup_s, spent = {}, spent_lookups(ui)
+        await ui.press("r")
+        assert "read again in" in ui.text
+        await wait(ui, logs, 1)
+        assert spent_lookups(ui) == spent
+        await wait(ui, logs, 60)
+        assert has_past(ui)
