@@ -12,9 +12,13 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Final
 
+from ktui.adapters.acls.releases import are_at_least
 from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.protocol.topic_settings import TIERING_NAMES
 from ktui.adapters.client.requests.list_offsets import leader_epochs_at
+from ktui.adapters.client.requests.topic_settings import fetch_topic_settings
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.cluster.events import SourceName, Stamp
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
@@ -26,6 +30,8 @@ from ktui.adapters.timeline.kinds import EventKind
 from ktui.adapters.timeline.timeline import Timeline
 
 _UNKNOWN: Final = ("restarts", "controller", "topics", "configs")
+_KEEPS_EPOCH_ON_SHRINK: Final = (3, 6)
+"""Before this metadata.version, a broker that leaves an ISR also changes the epochs of other brokers' partitions."""
 _SAMPLES_PER_BROKER: Final = 10
 _ROUNDS: Final = 7
 _MAX_SCANNED: Final = 2_000
@@ -42,6 +48,7 @@ class _Sample:
     last_epoch: int
     low: int
     high: int
+    has_configs: bool
     first_epoch: int | None = None
     after: int = 0
     """The timestamp of the newest record that is known to have `first_epoch`."""
@@ -67,6 +74,8 @@ async def read_epochs(
     pool: BrokerPool, first: ClusterSnapshot, current: ClusterSnapshot, since: float, until: float
 ) -> Past:
     """Return the brokers whose preferred partitions changed epoch before the snapshot `first`. Raises AdapterError."""
+    if are_at_least(_KEEPS_EPOCH_ON_SHRINK, [first.metadata_version]) is False:
+        raise SourceUnavailableError("before metadata.version 3.6, every ISR shrink changes them")
     by_leader = _choose_samples(first, current, round(since * 1000), round(until * 1000))
     failures = await asyncio.gather(*(_bisect(pool, leader, own) for leader, own in by_leader.items()))
     notes = tuple(filter(None, failures))
@@ -76,11 +85,11 @@ async def read_epochs(
             notes[0] if notes else "no sampled partition has a record from that time"
         )
     entries = []
-    unknown = [*_UNKNOWN]
+    unsampled = []
     begins_at = since
     for broker in sorted(each.id for each in first.brokers):
         if not (own := [sample for sample in known if sample.preferred == broker]):
-            unknown.append(f"broker {broker}")
+            unsampled.append(str(broker))
             continue
         if not (bounds := [sample.after for sample in own if sample.has_changed]):
             # An unchanged epoch says nothing about the time before the partition's first record.
@@ -94,7 +103,10 @@ async def read_epochs(
         incidents.add(entry, entry.kind)
     groups = incidents.store.snapshot().stories
     begins_at = min((begins_at, *(entry.at for entry in entries)))
-    return Past(PastSource.LEADER_EPOCHS, begins_at, until, groups, tuple(unknown), notes, sampled=len(known))
+    if unsampled:
+        brokers = f"broker{'s' if len(unsampled) > 1 else ''} {', '.join(unsampled)}"
+        notes = (*notes, f"no hint for {brokers}: no record of that time was sampled")
+    return Past(PastSource.LEADER_EPOCHS, begins_at, until, groups, _UNKNOWN, notes, sampled=len(known))
 
 
 def _choose_samples(
@@ -118,7 +130,10 @@ def _choose_samples(
             if leader in up and partition.replicas and chosen[partition.replicas[0]] < _SAMPLES_PER_BROKER:
                 preferred = partition.replicas[0]
                 chosen[preferred] += 1
-                sample = _Sample((topic.name, index), preferred, partition.leader_epoch, since_ms, until_ms)
+                has_configs = now.settings.cleanup_policy is not None
+                sample = _Sample(
+                    (topic.name, index), preferred, partition.leader_epoch, since_ms, until_ms, has_configs
+                )
                 by_leader[leader].append(sample)
     return by_leader
 
@@ -126,13 +141,24 @@ def _choose_samples(
 async def _bisect(pool: BrokerPool, leader: int, samples: Sequence[_Sample]) -> str | None:
     """Look up one leader's samples, one small request at a time. Return why that ended early, if it did."""
     link = pool.link(leader, Lane.BULK, timeout_s=_TIMEOUT_S)
-    for _ in range(_ROUNDS):
-        try:
+    try:
+        samples = await _without_tiered(link, samples)
+        for _ in range(_ROUNDS):
+            if not samples:
+                break
             found = await leader_epochs_at(link, {each.partition: each.next_lookup for each in samples})
-        except AdapterError as error:
-            return f"broker {leader}: {error}"
-        for sample in samples:
-            sample.narrow(found.get(sample.partition))
-        if not (samples := [sample for sample in samples if sample.has_changed]):
-            break
+            for sample in samples:
+                sample.narrow(found.get(sample.partition))
+            samples = [sample for sample in samples if sample.has_changed]
+    except AdapterError as error:
+        return f"broker {leader}: {error}"
     return None
+
+
+async def _without_tiered(link: Link, samples: Sequence[_Sample]) -> Sequence[_Sample]:
+    """Read the configs that the snapshot lacks, because a lookup in tiered storage can block a request handler."""
+    if not (names := sorted({each.partition[0] for each in samples if not each.has_configs})):
+        return samples
+    response = await fetch_topic_settings(link, names, TIERING_NAMES)
+    tiered = {name for name, settings in response.settings.items() if settings.is_tiered}
+    return [each for each in samples if each.partition[0] not in tiered]

@@ -7,6 +7,8 @@ from typing import Any, cast
 
 import pytest
 
+from ktui.adapters.client.requests.topic_settings import TopicSettingsResponse
+from ktui.adapters.cluster.topics import TopicSettings
 from ktui.adapters.past import from_epochs
 from ktui.adapters.past.model import Past, SourceUnavailableError
 from tests.adapters.cluster.clusters import partition
@@ -16,7 +18,12 @@ CHANGED_AT_MS = 2_000_000
 
 
 async def hint(
-    monkeypatch: pytest.MonkeyPatch, timestamp: Callable[[int], int], *, changes: bool = True
+    monkeypatch: pytest.MonkeyPatch,
+    timestamp: Callable[[int], int],
+    *,
+    changes: bool = True,
+    is_tiered: bool = False,
+    version: str = "3.6-IV0",
 ) -> Past:
     """Read the hour up to 3,600 s. Only partition 1, which broker 2 prefers, can have changed its epoch."""
 
@@ -28,11 +35,16 @@ async def hint(
             key: (at, 4 if changes and key[1] == 1 and at < CHANGED_AT_MS else 6) for key, at in found.items()
         }
 
+    async def settings(*_: object) -> TopicSettingsResponse:
+        return TopicSettingsResponse({"orders": TopicSettings(is_tiered=is_tiered)}, {})
+
+    monkeypatch.setattr(from_epochs, "fetch_topic_settings", settings)
     monkeypatch.setattr(from_epochs, "leader_epochs_at", lookup)
     cluster = ScriptedCluster()
     rows = (replace(partition(index, index + 1), replicas=(index + 1,), leader_epoch=6) for index in range(2))
     cluster.load(topic("orders", *rows))
-    pool, snapshot = SimpleNamespace(link=lambda *_, **__: None), cluster.reducer.snapshot
+    pool = SimpleNamespace(link=lambda *_, **__: None)
+    snapshot = replace(cluster.reducer.snapshot, metadata_version=version)
     return await from_epochs.read_epochs(cast(Any, pool), snapshot, snapshot, 0, 3_600)
 
 
@@ -41,7 +53,7 @@ async def test_hint_is_a_close_lower_bound_for_the_right_broker(monkeypatch: pyt
     (group,) = past.groups
     assert group.entry(0).broker == 2
     assert 0 < CHANGED_AT_MS / 1000 - group.started_at < 60
-    assert past.unknown[-1] == "broker 3"
+    assert past.notes == ("no hint for broker 3: no record of that time was sampled",)
 
 
 async def test_unchanged_epochs_vouch_only_from_the_first_record(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -52,3 +64,17 @@ async def test_unchanged_epochs_vouch_only_from_the_first_record(monkeypatch: py
 async def test_timestamps_in_the_future_give_no_hint(monkeypatch: pytest.MonkeyPatch) -> None:
     with pytest.raises(SourceUnavailableError):
         await hint(monkeypatch, lambda at: 9_000_000)
+
+
+async def test_no_broker_is_named_where_every_isr_shrink_changes_the_epoch(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    with pytest.raises(SourceUnavailableError, match="ISR shrink"):
+        await hint(monkeypatch, lambda at: at, version="3.5-IV2")
+
+
+async def test_tiered_topic_gets_no_lookup_although_the_snapshot_lacks_its_configs(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    with pytest.raises(SourceUnavailableError):
+        await hint(monkeypatch, lambda at: pytest.fail("a lookup was sent"), is_tiered=True)
