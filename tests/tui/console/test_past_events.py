@@ -118,7 +118,7 @@ def test_metadata_log_is_suggested_only_on_kraft_and_if_it_was_not_tried() -> No
 
 def test_changes_that_an_earlier_run_has_saved_are_not_repeated() -> None:
     past = outage()
-    assert join_past((), [(NOW - 900, NOW - 100)], past).added == ()
+    assert join_past(past.groups, [(NOW - 900, NOW - 100)], past).added == ()
     run = Run(NOW - 900, NOW - 500, True, outage(heals=False).groups)
     saved = [replace(group, parts=(group.entry(0),)) for group in join_runs([run], NOW)]
     joined = join_past(saved, [(run.started_at, run.saved_at)], past)
@@ -127,6 +127,11 @@ def test_changes_that_an_earlier_run_has_saved_are_not_repeated() -> None:
         "broker 2 joined",
     ]
     assert short_outcome(joined.added[0], NOW) == "resolved"
+
+
+def test_outage_that_an_earlier_run_missed_while_it_was_disconnected_is_listed() -> None:
+    past = outage()
+    assert join_past((), [(NOW - 900, NOW - 100)], past).added == past.groups
 
 
 def test_json_starts_with_the_coverage_and_numbers_causes_first() -> None:

@@ -83,11 +83,22 @@ def join_past(history: Sequence[EventGroup], runs: Sequence[Period], past: Past)
             return all(abs(at - saved_at) > _SAME_CHANGE_S for saved_at in known.get(_change(entry), ()))
         return not any(start <= at <= end for start, end in runs)
 
+    saved_spans = [
+        (_seen_at(group), _last_seen_at(group)) for group in history if EventKind.GAP not in group.counts
+    ]
+
+    def unsaved(group: EventGroup) -> EventGroup | None:
+        # A run that saved nothing around that time was disconnected, asleep, or between two polls.
+        begins_at = _seen_at(group) - _SAME_CHANGE_S
+        ends_at = _last_seen_at(group) + _SAME_CHANGE_S
+        was_noticed = any(first <= ends_at and begins_at <= last for first, last in saved_spans)
+        return _only(group, is_new) if was_noticed else group
+
     def is_filled(group: EventGroup) -> bool:
         is_continuous = past.source is not None and past.source.is_continuous
         return isinstance(group, Gap) and is_continuous and past.begins_at <= group.started_at
 
-    added = [rest for group in past.groups if (rest := _only(unfinished(group), is_new)) is not None]
+    added = [rest for group in past.groups if (rest := unsaved(unfinished(group))) is not None]
     groups = sorted((*filterfalse(is_filled, history), *added), key=_seen_at)
     return JoinedPast(_numbered(groups), tuple(added))
 
@@ -165,6 +176,11 @@ def _entries(group: EventGroup) -> list[TimelineEntry]:
 def _seen_at(group: EventGroup) -> float:
     """Return when ktui noticed a group. Its own time can come from a broker's clock."""
     return group.parts[0].stamp.seen_at if group.parts else group.started_at
+
+
+def _last_seen_at(group: EventGroup) -> float:
+    """Return when ktui noticed a group's last change. A saved group may have lost its later entries."""
+    return _seen_at(group) + max(group.last_at - group.started_at, 0.0)
 
 
 def _gap(missed: Sequence[tuple[Run, float]]) -> Gap:
