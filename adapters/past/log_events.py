@@ -33,7 +33,7 @@ class LogEvents:
         self._timeline = Timeline(clock=lambda: self._now, limit_bytes=_LIMIT_BYTES)
         self._incidents = self._timeline.incidents
         self._brokers: dict[int, BrokerState] = {}
-        self._broker_epochs: dict[int, int] = {}
+        self._incarnations: dict[int, bytes] = {}
         self._controller: int | None = None
         self._acls: dict[bytes, str] = {}
         self._transaction: list[records.MetadataChange] | None = None
@@ -127,9 +127,12 @@ class LogEvents:
         self._incidents.add_with_causes(entry, causes, CONTROLLER, opened=QUORUM)
 
     def _add_registration(self, change: records.BrokerRegistered, stamp: Stamp) -> None:
-        """Add a new incarnation of a broker, which always starts fenced. A running broker can amend its record."""
-        is_amendment = not change.is_fenced or self._broker_epochs.get(change.id) == change.epoch
-        self._broker_epochs[change.id] = change.epoch
+        """Add a new incarnation of a broker, which always starts fenced.
+
+        The same process can amend its record, or retry its registration. Older controllers give a retry a new epoch.
+        """
+        is_amendment = not change.is_fenced or self._incarnations.get(change.id) == change.incarnation
+        self._incarnations[change.id] = change.incarnation
         if not is_amendment:
             is_first = change.id not in self._brokers
             kind = EventKind.BROKER_JOINED if is_first else EventKind.BROKER_RESTARTED

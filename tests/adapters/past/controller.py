@@ -95,7 +95,8 @@ class Controller:
     def recover(self, broker: int, *, has_restarted: bool = True) -> None:
         if has_restarted:
             self.facts.append(Fact(self.now, "broker-registered", broker))
-            self.write([build.broker(broker, fenced=True, epoch=self.quorum.end)])
+            epoch = self.quorum.end
+            self.write([build.broker(broker, fenced=True, epoch=epoch, incarnation=epoch.to_bytes(16))])
         self.write([self._state(broker, "broker-unfenced", fenced=-1)])
         self.wait(2)
         self.write([self._change(key, leader, [*isr, broker]) for key, (leader, isr) in self._states.items()])

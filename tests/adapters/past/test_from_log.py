@@ -99,6 +99,14 @@ async def test_fenced_broker_counts_as_restarted_only_after_a_new_registration()
     assert {describe_entry(each) for each in entries(past) if each.kind == "leader-moved"} == {"leader → 3"}
 
 
+async def test_registration_that_one_process_retries_is_no_restart() -> None:
+    controller = quiet_until_recently()
+    for epoch in (500, 501):
+        controller.write([build.broker(4, fenced=True, epoch=epoch)])
+    past = await read(await connected(controller))
+    assert [entry.kind for entry in entries(past)] == ["broker-joined"]
+
+
 async def test_leader_that_an_old_controller_repeats_is_no_move() -> None:
     controller = Controller(3 * HOUR)
     controller.write([Record(12, {"name": "metadata.version", "level": 11})])
