@@ -73,7 +73,7 @@ class PastEvents:
         if not self.is_enabled or since is None:
             return False
         if self._query is None:
-            if snapshot.is_loaded and snapshot.mode is not Mode.UNKNOWN:
+            if snapshot.is_loaded and (snapshot.mode is not Mode.UNKNOWN or snapshot.is_compatible_server):
                 self._query = PastQuery(since, screen=self._feed.screen)
                 self._cluster_id, self._first = snapshot.cluster_id, snapshot
         elif self._query.cancelled.is_set():

@@ -6,7 +6,7 @@ from collections.abc import Callable, Sequence
 from functools import lru_cache
 from typing import Final
 
-from ktui.adapters.cluster.model import Mode
+from ktui.adapters.cluster.model import ClusterSnapshot, Mode
 from ktui.adapters.common.formats import counted
 from ktui.adapters.past.model import Past, PastSource
 from ktui.adapters.timeline.event_group import EventGroup
@@ -59,9 +59,9 @@ def describe_coverage(past: Past, format_time: FormatTime) -> str:
     return " ".join((_punctuated(period if past.source else f"events are {period}"), *describe_limits(past)))
 
 
-def full_history_advice(mode: Mode, *, uses_log: bool) -> tuple[str, str]:
+def full_history_advice(snapshot: ClusterSnapshot, *, uses_log: bool) -> tuple[str, str]:
     """Return a lead-in, and the option or command that gives a complete history."""
-    if mode is Mode.ZOOKEEPER or uses_log:
+    if snapshot.mode is Mode.ZOOKEEPER or snapshot.is_compatible_server or uses_log:
         return "For the full history next time:", "ktui watch --record DIR"
     return "For the full history:", "--live-log (needs ClusterAction)"
 

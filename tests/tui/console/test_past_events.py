@@ -8,7 +8,8 @@ from dataclasses import replace
 import pytest
 
 from ktui.adapters.client.connections.config import ConnectionConfig
-from ktui.adapters.cluster.model import Mode
+from ktui.adapters.cluster.compatible import KAFKA_COMPATIBLE
+from ktui.adapters.cluster.model import ClusterSnapshot, Mode
 from ktui.adapters.past import sources
 from ktui.adapters.past.model import Past, PastSource
 from ktui.tui.cli.cluster.event_lines import past_json_lines
@@ -38,7 +39,9 @@ def outage(*, heals: bool = True) -> Past:
 
 
 @asynccontextmanager
-async def opened(monkeypatch: pytest.MonkeyPatch, past: Past, calls: list[str]) -> AsyncIterator[Console]:
+async def opened(
+    monkeypatch: pytest.MonkeyPatch, past: Past, calls: list[str], snapshot: ClusterSnapshot | None = None
+) -> AsyncIterator[Console]:
     async def read_past(*_: object) -> Past:
         calls.append("past")
         return past
@@ -52,7 +55,7 @@ async def opened(monkeypatch: pytest.MonkeyPatch, past: Past, calls: list[str]) 
     live = ScriptedCluster()
     live.now = NOW
     live.load(ORDERS)
-    async with console(small(), cluster=object(), target=ConnectionConfig()) as running:
+    async with console(snapshot or small(), cluster=object(), target=ConnectionConfig()) as running:
         running.feed.publish(timeline=live.reducer.timeline.view)
         await running.pass_time(1)
         assert not calls
@@ -98,6 +101,15 @@ async def test_leader_epochs_are_read_only_once_events_is_opened(monkeypatch: py
     assert calls == ["past", "hint"]
 
 
+async def test_compatible_server_without_a_mode_gets_its_past(monkeypatch: pytest.MonkeyPatch) -> None:
+    brokers = tuple(replace(broker, version=KAFKA_COMPATIBLE) for broker in small().brokers)
+    snapshot = replace(small(), mode=Mode.UNKNOWN, brokers=brokers)
+    async with opened(monkeypatch, replace(QUIET, source=None), [], snapshot) as running:
+        await running.press("7")
+        await tick_until_loaded(running)
+        assert "ktui watch --record DIR" in running.text
+
+
 @pytest.mark.parametrize(
     ("source", "start"),
     [
@@ -111,9 +123,9 @@ def test_only_a_continuous_source_says_that_nothing_happened(source: PastSource 
 
 
 def test_metadata_log_is_suggested_only_on_kraft_and_if_it_was_not_tried() -> None:
-    assert "--live-log" in full_history_advice(Mode.KRAFT, uses_log=False)[1]
-    assert "--record" in full_history_advice(Mode.KRAFT, uses_log=True)[1]
-    assert "--record" in full_history_advice(Mode.ZOOKEEPER, uses_log=False)[1]
+    assert "--live-log" in full_history_advice(ClusterSnapshot(mode=Mode.KRAFT), uses_log=False)[1]
+    assert "--record" in full_history_advice(ClusterSnapshot(mode=Mode.KRAFT), uses_log=True)[1]
+    assert "--record" in full_history_advice(ClusterSnapshot(mode=Mode.ZOOKEEPER), uses_log=False)[1]
 
 
 def test_changes_that_an_earlier_run_has_saved_are_not_repeated() -> None:

@@ -71,7 +71,7 @@ async def _print_past(target: ConnectionConfig, since: float, *, as_json: bool) 
     while batch := list(islice(lines, MAX_LINES_PER_WRITE)):
         await output.write(batch)
     if not as_json and not (past.source and past.source.is_continuous):
-        print_note(" ".join(full_history_advice(snapshot.mode, uses_log=target.live_log)))
+        print_note(" ".join(full_history_advice(snapshot, uses_log=target.live_log)))
     return 0
 
 

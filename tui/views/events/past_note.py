@@ -25,7 +25,7 @@ def _coverage_lines(state: ConsoleState, *, points_to_older: bool) -> list[Line]
         lines.append((TextRun(" ".join(limits), Tone.MUTED),))
     if past.source is None or not past.source.is_continuous:
         uses_log = state.settings.target is not None and state.settings.target.live_log
-        lines.append(_pointer(*full_history_advice(state.snapshot.mode, uses_log=uses_log)))
+        lines.append(_pointer(*full_history_advice(state.snapshot, uses_log=uses_log)))
     elif points_to_older and not past.notes:
         lines.append(_pointer("For older events:", "ktui events --since 6h"))
     return lines
