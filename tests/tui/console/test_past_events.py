@@ -9,9 +9,13 @@ import pytest
 
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.compatible import KAFKA_COMPATIBLE
+from ktui.adapters.cluster.events import SourceName, Stamp
 from ktui.adapters.cluster.model import ClusterSnapshot, Mode
 from ktui.adapters.past import sources
 from ktui.adapters.past.model import Past, PastSource
+from ktui.adapters.timeline.entries import TimelineEntry
+from ktui.adapters.timeline.kinds import EventKind
+from ktui.adapters.timeline.timeline import Timeline
 from ktui.tui.cli.cluster.event_lines import past_json_lines
 from ktui.tui.console.saved.history import join_past, join_runs
 from ktui.tui.console.saved.run import Run
@@ -156,3 +160,14 @@ def test_json_starts_with_the_coverage_and_numbers_causes_first() -> None:
     assert [event["seq"] for event in events] == list(range(1, len(events) + 1))
     causes = [event["cause"] for event in events if "cause" in event]
     assert {events[cause["seq"] - 1]["kind"] for cause in causes} == {"broker-left", "broker-joined"}
+
+
+def test_hint_is_dropped_if_an_earlier_run_saved_a_later_leader_move() -> None:
+    incidents = Timeline().incidents
+    entry = TimelineEntry(EventKind.LEADER_EPOCH_CHANGED, Stamp(SourceName.POLL, NOW - 3000), 2)
+    incidents.add(entry, entry.kind)
+    hint = replace(
+        QUIET, source=PastSource.LEADER_EPOCHS, sampled=1, groups=incidents.store.snapshot().stories
+    )
+    assert join_past((), (), hint).added
+    assert not join_past(outage().groups, [(NOW - 900, NOW - 100)], hint).added

@@ -92,7 +92,7 @@ def join_past(history: Sequence[EventGroup], runs: Sequence[Period], past: Past)
         begins_at = _seen_at(group) - _SAME_CHANGE_S
         ends_at = _last_seen_at(group) + _SAME_CHANGE_S
         was_noticed = any(first <= ends_at and begins_at <= last for first, last in saved_spans)
-        return _only(group, is_new) if was_noticed else group
+        return _only(group, is_new) if was_noticed or past.sampled is not None else group
 
     def is_filled(group: EventGroup) -> bool:
         is_continuous = past.source is not None and past.source.is_continuous
