@@ -67,14 +67,11 @@ def full_history_advice(snapshot: ClusterSnapshot, *, uses_log: bool) -> tuple[s
 
 
 def summarize_past(groups: Sequence[EventGroup], format_time: FormatTime, width: int) -> str:
-    """Return a line such as `Earlier: broker 2 restarted at 03:02:10, controller 3 elected, +4`, or ""."""
+    """Return a line such as `Earlier: broker 2 down at 03:02:10, controller 3 elected, +4`, or ""."""
     if not groups:
         return ""
     first, *others = _most_important(tuple(groups))
-    phrases = [
-        f"{_short_title(first)} at {format_time(first.started_at)}",
-        *map(_short_title, others),
-    ]
+    phrases = [_title_with_time(first, format_time), *map(_short_title, others)]
     while True:
         more = [f"+{rest:,}"] if (rest := len(groups) - len(phrases)) else []
         line = f"Earlier: {', '.join((*phrases, *more))}"
@@ -93,6 +90,14 @@ def _most_important(groups: tuple[EventGroup, ...]) -> list[EventGroup]:
 def _rank(group: EventGroup) -> int:
     ranks = (rank for rank, kinds in enumerate(_BY_IMPORTANCE) if not kinds.isdisjoint(group.counts))
     return next(ranks, len(_BY_IMPORTANCE))
+
+
+def _title_with_time(group: EventGroup, format_time: FormatTime) -> str:
+    """Add the time of a group's start. A restart can come long after the outage that it ends began."""
+    title, time = _short_title(group), format_time(group.started_at)
+    if group.head is not None and group.head.kind in BROKER_DOWN_KINDS and title.endswith("restarted"):
+        return f"{title} (outage began {time})"
+    return f"{title} at {time}"
 
 
 def _short_title(group: EventGroup) -> str:

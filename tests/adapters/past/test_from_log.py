@@ -11,6 +11,7 @@ from ktui.adapters.past.from_log import read_before
 from ktui.adapters.past.model import Past, PastQuery
 from ktui.adapters.timeline.entries import TimelineEntry
 from ktui.tui.text.events import describe_entry, summarize_event_group
+from ktui.tui.text.past_events import summarize_past
 from tests.adapters.metadata_log import record_builders as build
 from tests.adapters.metadata_log.followers import Following
 from tests.adapters.metadata_log.reference_log import Record
@@ -97,6 +98,10 @@ async def test_fenced_broker_counts_as_restarted_only_after_a_new_registration()
         "broker 2 restarted: 6 ISR shrinks, resolved after 30s",
     ]
     assert {describe_entry(each) for each in entries(past) if each.kind == "leader-moved"} == {"leader → 3"}
+    fenced_at = past.groups[1].entry(0).at
+    assert (
+        summarize_past(past.groups, str, 80) == f"Earlier: broker 2 restarted (outage began {fenced_at}), +1"
+    )
 
 
 async def test_registration_that_one_process_retries_is_no_restart() -> None:
