@@ -182,6 +182,8 @@ class CommandDispatcher:
         elif name in self._host.pages.view.commands_with_choice():
             self._host.start_dialog_worker(self._pick_and_go(name), name)
         elif (place := target_location(self._host, command) or self._screen_location(name)) is not None:
+            if place.subject is not None:
+                self._host.pages.view.keep_selection()
             await (self._restart_at if command.starts_over else self.go)(place)
             # A user who opens a whole list does not expect the filter of an earlier task.
             if place.subject is None:

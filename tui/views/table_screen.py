@@ -79,6 +79,9 @@ class TableScreen(View):
         """Return the table that the keys apply to."""
         raise NotImplementedError
 
+    def keep_selection(self) -> None:
+        self.active_table.choose_row()
+
     def table_columns(self) -> Sequence[ColumnSpec]:
         """Return the columns of the rows that the active table receives next."""
         return self.active_table.columns

@@ -106,6 +106,9 @@ class View(Vertical):
     def start_over(self) -> None:
         """Reset whatever could mislead a user who opens the screen by its own key, instead of going back to it."""
 
+    def keep_selection(self) -> None:
+        """Note that the user is opening the selected resource, and expects to find it selected afterwards."""
+
     def close(self) -> None:
         """Note that the user is going back from this view, rather than switching to another screen."""
 

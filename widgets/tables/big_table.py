@@ -257,6 +257,10 @@ class BigTable(ScrollView, can_focus=True, inherit_bindings=False):
         """Keep a cursor that is on the first row there when the next model is shown, instead of following its row."""
         self._stays_on_top = True
 
+    def choose_row(self) -> None:
+        """Make the cursor follow its row, even on top of an untouched table."""
+        self._chosen_key = self._key
+
     def return_to_top(self) -> None:
         """Show the next model from its first row. A lower cursor follows its row only if that is then visible."""
         self._stays_on_top, self._returns_to_top = True, self._index > 0
@@ -518,7 +522,7 @@ class BigTable(ScrollView, can_focus=True, inherit_bindings=False):
     def action_select(self) -> None:
         """Post `Selected` for the row under the cursor."""
         if self._index >= 0:
-            self._chosen_key = self._key
+            self.choose_row()
             self.post_message(self.Selected(self, self._key, index=self.cursor_index))
 
     def action_mark(self) -> None:

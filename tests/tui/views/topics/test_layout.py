@@ -88,3 +88,15 @@ async def test_only_an_untouched_cursor_stays_on_top_when_the_rates_arrive(keys:
         await ui.move(rates({name: (10.0 * number,) * 3 for number, name in enumerate(names)}), 30)
         await ui.until(lambda: table.listed_rows.row(0).key == "t-59")
         assert table.cursor_key == selected
+
+
+async def test_cursor_returns_to_the_first_row_that_a_key_has_opened() -> None:
+    names = [f"t-{number:02}" for number in range(60)]
+    async with console(kraft([topic(name, 1) for name in names]), first_screen="topics") as ui:
+        table = ui.app.pages.view.table
+        await ui.until(lambda: table.cursor_key == "t-00")
+        await ui.press("c")
+        await ui.move(rates({name: (10.0 * number,) * 3 for number, name in enumerate(names)}), 30)
+        await ui.press("escape")
+        await ui.until(lambda: table.listed_rows.row(0).key == "t-59")
+        assert table.cursor_key == "t-00"
