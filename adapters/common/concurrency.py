@@ -23,11 +23,17 @@ async def gather_all(work: Iterable[Awaitable[T]]) -> list[T]:
 
 
 async def gather_in_batches(work: Iterable[Awaitable[T]], size: int) -> list[T]:
-    """Return what `gather_all` does, running at most `size` at a time. Pass a generator, which is consumed lazily."""
+    """Return the results in order, running at most `size` at a time. Pass a generator, which is consumed lazily.
+
+    A batch always finishes, so the error that is raised is that of the first item that fails.
+    """
     pending = iter(work)
     results: list[T] = []
-    while batch := await gather_all(islice(pending, size)):
-        results += batch
+    while batch := await asyncio.gather(*islice(pending, size), return_exceptions=True):
+        for result in batch:
+            if isinstance(result, BaseException):
+                raise result
+            results.append(result)
     return results
 
 
