@@ -21,7 +21,7 @@ from ktui.frozen import frozen
 MAX_PROPERTIES_BYTES: Final = 1 << 20
 _TRIM_CHARACTERS: Final = "".join(map(chr, range(33)))
 _LINE_END: Final = re.compile(r"\r\n?")
-_CONTINUED_ENTRY: Final = re.compile(r"^(?![ \t\f]*+[#!])(?:(?:[^\\\n]|\\.)*+\\\n)++.*", re.MULTILINE)
+_CONTINUED_ENTRY: Final = re.compile(r"^(?![ \t\f]*+[#!])(?>(?>[^\\\n]|\\.)*+\\\n)++.*", re.MULTILINE)
 _CONTINUATION: Final = re.compile(r"\\\n[ \t\f]*")
 
 

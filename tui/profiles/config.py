@@ -55,7 +55,7 @@ _DEFAULT_KEYS: Final = {
 _MAX_FILE_BYTES: Final = 1 << 20
 _MAX_KEY_PARTS: Final = 100
 _LONG_KEY: Final = re.compile(
-    rf"""(?:\.[ \t]*+(?:[\w-]++|"(?:[^"\\\n]|\\.)*+"|'[^'\n]*+')[ \t]*+){{{_MAX_KEY_PARTS}}}"""
+    rf"""(?:\.[ \t]*+(?:[\w-]++|"(?>[^"\\\n]|\\.)*+"|'[^'\n]*+')[ \t]*+){{{_MAX_KEY_PARTS}}}"""
 )
 """Matches a dotted key that is too long. The memory that tomllib needs grows with the square of its parts."""
 _AT_LINE: Final = re.compile(r"at line (\d+)")
