@@ -49,7 +49,7 @@ SHARDS: Final = {
     # The three metadata sources, events, rates and recordings.
     "metadata": integration(
         "config_passes controller_failover events connect_form metadata_log* migration quorum_loss polling_requests"
-        " lists rates placement_map recording request_counts snapshot_accuracy zookeeper_source"
+        " lists past_events rates placement_map recording request_counts snapshot_accuracy zookeeper_source"
     ),
     # Every kind of problem, and several clusters at once.
     "problems": integration(
@@ -99,7 +99,7 @@ SHARDS: Final = {
         "config_risks data_loss time_lookup topic_review topic_traffic topic_users undo_advice"
     ),
     # A real MirrorMaker between two clusters, dedicated and on Kafka Connect; `ktui topic diff`.
-    "mirror": integration("mirror* topic_diff"),
+    "mirror": integration("mirror* topic_diff topic_files"),
     # Each Kafka version that the sandbox has.
     "versions": integration("versions znode_configs zookeeper_routes"),
     # Commands and generated key searches, beside the last release (`KTUI_TEST_RELEASE`, `KTUI_TEST_SEED`).

@@ -139,7 +139,7 @@ def test_filter_time_without_a_zone_uses_the_display_zone() -> None:
         ("partition=0 partition=1", "list the partitions together"),
         ("partition=0 or key=c42", 'cannot be combined with "or"'),
         ("time<-5m time>=-1m", "the time range is empty"),
-        ("time >= 2023-11-14 01:00 pm", "00 and 23"),
+        ("time >= 2023-11-14 13:00 pm", "12"),
         ("time >= 2023-11-14 1", "quote the whole value"),
         ("offset >= 5", "--from"),
         ("timestamp >= -5m", "time>="),

@@ -42,7 +42,7 @@ def steps(size: Size) -> Iterator[Step]:
         "quorum": "voters caught up",
         "prefixes": r"in \d+ prefix.*app- ",
         "review": "topics reviewed",
-        "chart": "Messages per second: cluster",
+        "chart": r"Chart +\[messages\].*┤",
         "reassignments": "No reassignments",
         "safe-to-stop": r"Safe to stop\?.*would be offline",
         "latency": r"ID +STATUS.*\dms",
