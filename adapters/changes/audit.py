@@ -101,10 +101,11 @@ class AuditLog:
         self, operation: str, name: str, cluster_id: str | None, within_s: float
     ) -> list[Any]:
         """Return the parameters of the recent changes that were sent for one resource. An unreadable log has none."""
+        quoted = json.dumps(name, ensure_ascii=False).encode(errors="backslashreplace")
         try:
             with self.path.open("rb") as file:
                 file.seek(max(0, file.seek(0, os.SEEK_END) - _RECENT_BYTES))
-                lines = [line for line in file if operation.encode() in line]
+                lines = [line for line in file if quoted in line and operation.encode() in line]
         except OSError:
             return []
         since = self._now() - timedelta(seconds=within_s)
