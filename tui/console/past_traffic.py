@@ -26,6 +26,7 @@ from ktui.tui.console.trusted_past import (
     COMPACTED,
     OVER_BUDGET,
     UNRELIABLE_TIMESTAMPS,
+    is_cut_short,
     is_topic,
     trusted_past,
     why_untrusted,
@@ -319,7 +320,7 @@ class PastTrafficSource:
         if past.progress == 1:
             missing = trusted.missing if trusted else frozenset()
             reasons = {key: why_untrusted(one) for key, one in past.series.items() if is_topic(key)}
-            cut = {key for key, reason in reasons.items() if reason == OVER_BUDGET or past.series[key].errors}
+            cut = {key for key in reasons if is_cut_short(past.series[key])}
             if len(reasons) < len(past.series):  # A failed retry of the whole cluster leaves what was read.
                 cut -= (kept := self._read - self._cut_short)
                 reasons = {key: reason for key, reason in reasons.items() if key not in kept}

@@ -40,6 +40,11 @@ def why_untrusted(series: TrafficSeries) -> str | None:
     return reason or (OVER_BUDGET if _is_too_coarse(series) else None)
 
 
+def is_cut_short(series: TrafficSeries) -> bool:
+    """Return whether a failed read or the limit on broker load left something out, so that a retry may help."""
+    return bool(series.errors) or why_untrusted(series) is OVER_BUDGET
+
+
 def trusted_past(past: PastTraffic) -> PastTraffic | None:
     """Return the backfill with its `periods`, or None if it has no traffic and would only redraw an idle screen."""
     active = {key: one for key, one in past.series.items() if any(step.messages for step in one.steps)}
