@@ -48,7 +48,7 @@ _NARROWING_OPTION: Final = "topic"
 _SECTIONS: Final = {
     "Monitor": {
         "status": ("cluster.status", "Check cluster health (exits 1 if unhealthy)"),
-        "events": ("cluster.events", "Stream broker, leader and ISR changes"),
+        "events": ("cluster.events", "Stream cluster events, or list past ones"),
         "watch": ("watch.command", "Export Prometheus metrics and send alerts"),
         "mirror": ("mirror.commands", "Check MirrorMaker's lag and failover readiness"),
         "record": ("recordings.record", "Record cluster state to a file"),

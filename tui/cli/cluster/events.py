@@ -33,7 +33,7 @@ _RECORDING_CPU_S: Final = 30.0
 @connect_option
 @connection_options
 def events(target: ConnectionConfig, *, since: str | None, connect: str | None, as_json: bool) -> None:
-    """Stream broker, leader and ISR changes, or list past ones.
+    """Stream cluster events, or list past ones.
 
     Runs until interrupted. Changes with the same cause are grouped into one line, which is printed again when the
     group grows or ends. With --json, every change gets its own line, and causes come before their effects. With
