@@ -54,7 +54,7 @@ def test_topic_review_is_incomplete_and_has_no_findings_if_describe_configs_is_u
     review = shell.json("topic review ord*")
     assert (review["complete"], review["findings"], review["topics"]) == (False, [], 1)
     assert "does not support DescribeConfigs" in review["unknown"][0]["reason"]
-    assert "matches 'odrers'" in shell.run("topic review odrers", code=1).stderr
+    assert "Did you mean 'orders'?" in shell.run("topic review odrers", code=1).stderr
 
 
 def test_safe_to_stop_answers_unknown_on_a_mock_cluster(shell: Shell) -> None:

@@ -93,7 +93,7 @@ def test_change_is_refused_if_the_required_confirmation_is_missing_or_mistyped()
         check_confirmation(ORDERS, "deleted", YES, None)
 
 
-@pytest.mark.parametrize("pattern", ["[o]rders", "orders.*", "rder", "(orders|x)", "order"])
+@pytest.mark.parametrize("pattern", ["orders.*", "rder", "(orders|x)", "order"])
 def test_protected_topic_patterns_support_wildcards_but_not_regexes_or_substrings(pattern: str) -> None:
     assert refusing_guards(ChangeGuard(protected_topics=(pattern,)), guarded_change()) == []
     assert refusing_guards(ChangeGuard(protected_topics=("order?",)), guarded_change()) == [

@@ -23,6 +23,7 @@ RECORDS: Final = "c1:first\nc2:second\nc3:third\n"
 SIZE: Final = (160, 45)
 INVENTED_VERSION: Final = re.compile(r"(?<!Upgrade to )Kafka (?:before |newer than )?\d\.\d(?! or later)")
 SCREEN_PATTERNS: Final = {
+    "prefixes": r"in \d+ prefix",
     "record-counts": "Nothing to show",
     "overview": r"Controller +not reported by this server[\s\S]*Kafka-compatible",
     "brokers": r"127\.0\.0\.1:\d+ +up",

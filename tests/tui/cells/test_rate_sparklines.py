@@ -56,8 +56,8 @@ def test_failover_of_eight_seconds_leaves_a_gap_wherever_it_falls(phase_s: int, 
     for second in range(failed_at + watched_s):
         if failed_at <= second < failed_at + 7:
             cluster.tick({}, failed={"t": [0]})
-        else:  # The producer's backlog arrives after the first samples.
-            cluster.tick({"t": [100 * (second - 8 * (failed_at <= second < failed_at + 9))]})
+        else:  # The producer's backlog arrives after the first samples. Unchanged offsets would prove a zero.
+            cluster.tick({"t": [100 * (second - 7 * (failed_at <= second < failed_at + 9))]})
     bars = heights(cluster.view)
     assert 8 in bars
     assert bars[-1] != 8

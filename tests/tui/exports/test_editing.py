@@ -11,7 +11,6 @@ import struct
 import sys
 from collections import Counter
 from collections.abc import Callable, Iterator
-from dataclasses import replace
 from itertools import islice
 from pathlib import Path
 from typing import Any
@@ -221,7 +220,7 @@ async def test_editing_one_field_changes_nothing_else_even_if_the_producer_has_a
                 outcomes[f"refused {made.kind}"] += 1
                 continue
             data = getattr(written, part)
-            assert written == replace(unedited, **{part: PREFIX + data[5:]})
+            assert written == unedited._replace(**{part: PREFIX + data[5:]})
             assert_one_change(READERS[made.kind](made, payload), READERS[made.kind](made, data[5:]))
             outcomes[made.kind] += 1
             outcomes["newer"] += f"{part}_has_unknown_fields" in line["decoded"]

@@ -151,7 +151,7 @@ async def test_merge_by_timestamp_delivers_all_records_in_order_if_the_output_is
         while not handover.is_blocked:
             await handover.deliveries.acquire()
     assert len(run.order) + run.matched <= 12
-    run.order.add(1, found(1, 0, [11]))
+    run.order.add(1, found(1, 0, [12]))
     run.finish(StopReason.END, "")
     run.found.set()
     handing_on.add_done_callback(lambda _: handover.close())

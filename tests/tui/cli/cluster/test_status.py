@@ -97,6 +97,7 @@ def test_status_watch_prints_an_error_instead_of_stale_data_if_the_cluster_is_un
 
     cluster.check_ensemble, cluster.has_checked_ensemble = AsyncMock(), False
     cluster.preliminary_snapshot = AsyncMock(return_value=None)
+    cluster.with_migration = with_reachability
     cluster.snapshot, cluster.with_reachability, cluster.with_internal_topics = (
         snapshot,
         with_reachability,

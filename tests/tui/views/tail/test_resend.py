@@ -30,7 +30,7 @@ def sent(monkeypatch: pytest.MonkeyPatch) -> list[NewRecord | None]:
     records: list[NewRecord | None] = []
 
     async def write(cluster: object, change: Produce) -> None:
-        records.extend([one async for one in change.records])
+        records.extend([one async for batch in change.records for one in batch or (None,)])
 
     async def newer_of(cluster: object, **_: Record) -> NewerRecords:
         return NewerRecords(3, (record(495),), is_all=True)
