@@ -39,7 +39,8 @@ def rows(state: TopicState) -> list[Partition]:
 @pytest.mark.parametrize("seed", range(4))
 def test_metadata_is_decoded_as_kio_decodes_it(version: int, seed: int) -> None:
     data = metadata_response(version, random_topics(random.Random(seed), 60))
-    result, oracle = decode_all(MetadataDecoder(), data, version), read_by_kio(version, data)
+    result = decode_all(MetadataDecoder(), data, version)
+    oracle = read_by_kio(version, data)
     by_name = {state.name: state for state in result.changed}
     assert set(by_name) == {one.name for one in oracle.topics}
     for one in oracle.topics:
@@ -70,7 +71,8 @@ def test_partition_with_200_replicas_is_decoded(version: int) -> None:
 
 @pytest.mark.parametrize("version", VERSIONS)
 def test_metadata_decoder_reports_no_changes_for_an_identical_response(version: int) -> None:
-    decoder, data = MetadataDecoder(), metadata_response(version, random_topics(random.Random(5), 50))
+    decoder = MetadataDecoder()
+    data = metadata_response(version, random_topics(random.Random(5), 50))
     assert len(decode_all(decoder, data, version).changed) == 50
     again = decode_all(decoder, data, version)
     assert (again.changed, again.removed, again.topic_count) == ([], [], 50)
@@ -88,7 +90,8 @@ def test_metadata_decoder_reports_only_changed_topics() -> None:
 
 
 def test_metadata_decoder_does_not_report_reordered_topics_as_changed() -> None:
-    decoder, topics = MetadataDecoder(), [topic(f"t{n}", 3) for n in range(50)]
+    decoder = MetadataDecoder()
+    topics = [topic(f"t{n}", 3) for n in range(50)]
     decode_all(decoder, metadata_response(LATEST, topics))
     random.Random(3).shuffle(topics)
     result = decode_all(decoder, metadata_response(LATEST, topics))
@@ -98,7 +101,8 @@ def test_metadata_decoder_does_not_report_reordered_topics_as_changed() -> None:
 @pytest.mark.thorough_except("0", "1", "2", "3")
 @pytest.mark.parametrize("seed", range(20))
 def test_applying_successive_metadata_diffs_gives_the_same_state_as_a_full_decode(seed: int) -> None:
-    rng, decoder = random.Random(seed), MetadataDecoder()
+    rng = random.Random(seed)
+    decoder = MetadataDecoder()
     cluster = {one.name: one for one in random_topics(rng, 30)}
     known: dict[str, list[Partition]] = {}
     version = 12
@@ -171,7 +175,8 @@ def test_duplicate_topic_in_a_response_is_a_protocol_error() -> None:
 
 
 def test_incomplete_metadata_response_leaves_the_cache_unchanged() -> None:
-    decoder, good = MetadataDecoder(), metadata_response(LATEST, [topic("a", 3), topic("b", 3)])
+    decoder = MetadataDecoder()
+    good = metadata_response(LATEST, [topic("a", 3), topic("b", 3)])
     decode_all(decoder, good)
     other = metadata_response(LATEST, [topic("a", 3, leader=2), topic("c", 3)])
     with pytest.raises(ProtocolError):
@@ -180,13 +185,15 @@ def test_incomplete_metadata_response_leaves_the_cache_unchanged() -> None:
 
 
 def test_metadata_decoder_ignores_trailing_bytes() -> None:
-    decoder, good = MetadataDecoder(), metadata_response(LATEST, [topic("a", 3), topic("b", 3)])
+    decoder = MetadataDecoder()
+    good = metadata_response(LATEST, [topic("a", 3), topic("b", 3)])
     assert [state.name for state in decode_all(decoder, good + b"\0").changed] == ["a", "b"]
     assert decode_all(decoder, good + b"\xff\xff").changed == []
 
 
 def test_top_level_metadata_error_leaves_the_cache_unchanged() -> None:
-    decoder, good = MetadataDecoder(), metadata_response(LATEST, [topic("a", 3)])
+    decoder = MetadataDecoder()
+    good = metadata_response(LATEST, [topic("a", 3)])
     decode_all(decoder, good)
     with pytest.raises(RequestError, match="bootstrap") as caught:
         decode_all(decoder, metadata_response(LATEST, [], error=129))
@@ -196,7 +203,8 @@ def test_top_level_metadata_error_leaves_the_cache_unchanged() -> None:
 
 
 def test_decoding_metadata_for_specific_topics_leaves_the_cache_unchanged() -> None:
-    decoder, data = MetadataDecoder(), metadata_response(LATEST, [topic("a", 3), topic("b", 3)])
+    decoder = MetadataDecoder()
+    data = metadata_response(LATEST, [topic("a", 3), topic("b", 3)])
     decode_all(decoder, data)
     part = RawMetadata(LATEST, metadata_response(LATEST, [topic("a", 3, leader=2), T("x", error=3, id=None)]))
     result = run_steps_sync(decoder.decode_named(part))
@@ -212,7 +220,8 @@ def test_metadata_decoder_returns_the_authorized_operations_of_a_topic() -> None
     assert result.operations == {"a": {AclOperation.READ, AclOperation.DESCRIBE}}
 
 
-def test_metadata_decoder_reads_a_topic_with_many_partitions_incrementally() -> None:
+def test_metadata_decoder_reads_a_topic_with_many_partitions_incrementally(monkeypatch) -> None:
+    monkeypatch.setattr("ktui.adapters.common.steps.STEP_S", 0)  # Even a fast machine uses up each step.
     data = metadata_response(
         LATEST, [topic("big", 30_000), T("mixed", tuple(P(n, isr=(1, 2)[: n % 3]) for n in range(5000)))]
     )
@@ -259,7 +268,8 @@ def test_shrunken_isrs_add_little_overhead_to_metadata_decoding() -> None:
 
 
 def test_metadata_decoder_passes_topics_to_a_callback_in_batches_while_decoding() -> None:
-    topics, parts = random_topics(random.Random(5), 2_000), []
+    topics = random_topics(random.Random(5), 2_000)
+    parts = []
     steps = MetadataDecoder().decode_all(RawMetadata(LATEST, metadata_response(LATEST, topics)), parts.append)
     result = run_steps_sync(steps)
     assert len(parts) > 2
